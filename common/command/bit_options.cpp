@@ -113,7 +113,8 @@ Result<Operation> parse_bitop(std::span<const std::string_view> args, ReleaseLev
   return row->operation;
 }
 
-void bitfield_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_bitfield(const CommandRow& /*row*/, std::span<const std::string_view> args,
+                         Effects& effects) {
   const Result<BitfieldSteps> parsed = parse_bitfield(args, limits::kStringBytesMax);
   effects.is_valid = parsed.ok();
   if (!parsed || parsed->bytes_written > 0) return;
@@ -122,7 +123,7 @@ void bitfield_effects(const CommandRow& /*row*/, std::span<const std::string_vie
   effects.growth = {};
 }
 
-void bitop_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_bitop(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   effects.is_valid = parse_bitop(args, kOwnLevel).ok();
   if (effects.is_valid) effects.level = std::max(effects.level, bit_operation_named(args[1])->level);
 }

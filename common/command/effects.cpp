@@ -70,14 +70,14 @@ void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view
   });
 }
 
-void push_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_push(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const std::size_t words_of_one = row.group == CommandGroup::kGeo         ? 3
                                    : row.group == CommandGroup::kSortedSet ? 2
                                                                            : 1;
   effects.pushed = (args.size() - 2) / words_of_one;
 }
 
-void rename_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_rename(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   effects.growth = {.adds = args[2].size() > args[1].size()};
 }
 

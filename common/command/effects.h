@@ -75,7 +75,7 @@ void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view
 
 // These two functions are used as CommandRow::effects by commands that need no parser. The first is for
 // commands like LPUSH and ZADD, and the second is for RENAME.
-void push_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-void rename_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_push(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_rename(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -150,7 +150,7 @@ FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAcc
 }
 
 // Parses with a current time of 0, at which the parser accepts every expiry that it could accept later.
-void hsetex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_hsetex(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (has_keyword(args, "nx") || has_keyword(args, "xx"))
     effects.level = std::max(row.level, parse_field_access(args, FieldAccess::kSet, 0, kOwnLevel).level);
 }

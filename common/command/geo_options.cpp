@@ -178,7 +178,7 @@ GeoSearch parse_geo_search(CommandId id, std::span<const std::string_view> args,
   return search;
 }
 
-void geosearch_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_geosearch(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (has_keyword(args, "bypolygon"))
     effects.level = std::max(row.level, parse_geo_search(row.id, args, kOwnLevel, {}).level);
 }

@@ -17,7 +17,7 @@ std::span<const std::string_view> path_words(const CommandRow& row, std::span<co
 
 }  // namespace
 
-void json_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_json(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   // One more byte may push a document of the maximum size into the next allocation size class.
   if (effects.growth.adds) effects.growth.extra_bytes = 4 * limits::kMiB;
   const auto paths = path_words(row, args);

@@ -58,14 +58,14 @@ Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_
   return time ? Result<PopOptions>(pop) : time.error();
 }
 
-void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_pop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const Result<PopOptions> pop = parse_pop(row, args);
   effects.is_valid = pop.ok();
   effects.growth.is_costly = pop && pops_many_elements(pop->count);
 }
 
-void counted_pop_effects(const CommandRow& /*row*/, std::span<const std::string_view> args,
-                         Effects& effects) {
+void effects_of_counted_pop(const CommandRow& /*row*/, std::span<const std::string_view> args,
+                            Effects& effects) {
   effects.growth.is_costly = args.size() == 3 && pops_many_elements(parse_int64(args[2]).value_or(0));
 }
 

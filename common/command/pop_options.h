@@ -22,8 +22,8 @@ struct PopOptions {
 // timeout.
 Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_view> args);
 
-void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_pop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 // The effects function for LPOP and SPOP, whose arguments are `key [count]`.
-void counted_pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_counted_pop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

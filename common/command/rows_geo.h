@@ -29,7 +29,7 @@ inline constexpr CommandRow kGeoRows[] = {
      .complexity = "O(log(N)) for each place, where N is the size of the sorted set.",
      .level = kLevelOfGeo,
      .event = kHandlerEvents,
-     .effects = push_effects},
+     .effects = effects_of_push},
     {.name = "geodist",
      .id = CommandId::kGeodist,
      .arity = -4,
@@ -145,7 +145,7 @@ inline constexpr CommandRow kGeoRows[] = {
      .summary = "Returns the places in a circle, a box or a polygon.",
      .complexity = kGeoSearchComplexity,
      .level = kLevelOfGeo,
-     .effects = geosearch_effects},
+     .effects = effects_of_geosearch},
     {.name = "geosearchstore",
      .id = CommandId::kGeosearchstore,
      .arity = -8,
@@ -162,7 +162,7 @@ inline constexpr CommandRow kGeoRows[] = {
      .complexity = kGeoSearchComplexity,
      .level = kLevelOfGeo,
      .event = "geosearchstore",
-     .effects = geosearch_effects},
+     .effects = effects_of_geosearch},
 };
 
 }  // namespace ringhold::rows

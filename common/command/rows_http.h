@@ -96,7 +96,7 @@ inline constexpr CommandRow kHttpRows[] = {
      .summary = "Sets a string, never in place of another type; returns whether it is new, and its tag.",
      .complexity = "O(N) where N is the length of the value.",
      .event = kNoEvent,
-     .effects = rest_put_effects},
+     .effects = effects_of_rest_put},
 };
 
 }  // namespace ringhold::rows

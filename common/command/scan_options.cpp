@@ -37,7 +37,7 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
 }
 
 // Invalid options do not clear `is_valid`, because the command ignores its options if the key is missing.
-void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_scan(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const bool is_hash = row.id == CommandId::kHscan;
   const auto options =
       parse_scan_options(args.subspan(3), is_hash ? ScanOf::kFields : ScanOf::kScoredMembers);

@@ -26,6 +26,6 @@ enum class ScanOf : std::uint8_t { kKeys, kFields, kMembers, kScoredMembers };
 // accepts [NOSCORES].
 Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, ScanOf of);
 
-void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_scan(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -211,14 +211,14 @@ std::string no_group_to_read_error(std::string_view key, std::string_view group)
          std::string(until_nul(group)) + "' in XREADGROUP with GROUP option";
 }
 
-void stream_add_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_stream_add(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const Result<StreamAdd> add = parse_stream_add(args, /*is_add=*/row.has(kDenyOom), kOwnLevel);
   effects.is_valid = add.ok();
   if (add && add->trim.references) effects.level = kLevelOfRedis74;
   if (add && add->idempotence) effects.level = kLevelOfRedis88;
 }
 
-void stream_read_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_stream_read(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const bool is_of_group = row.is_write();
   const auto read = parse_stream_read(args, is_of_group ? ReadingAs::kConsumer : ReadingAs::kAlone);
   effects.is_valid = read.ok();

@@ -88,7 +88,7 @@ enum class ReadingAs : std::uint8_t { kAlone, kConsumer, kAny };
 Result<StreamRead> parse_stream_read(std::span<const std::string_view> args, ReadingAs reader);
 std::string no_group_to_read_error(std::string_view key, std::string_view group);
 
-void stream_add_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-void stream_read_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_stream_add(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_stream_read(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

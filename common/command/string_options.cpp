@@ -122,7 +122,7 @@ std::optional<IncrementOptions> parse_increx_options(std::span<const std::string
   return options;
 }
 
-void set_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_set(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   const auto options = args.size() == 3 ? StringOptions() : parse_set_options(args.subspan(3), kOwnLevel);
   effects.is_valid = options.has_value();
   if (!options) return;
@@ -132,18 +132,20 @@ void set_effects(const CommandRow& /*row*/, std::span<const std::string_view> ar
 
 // A growing string reserves up to half of its size as spare capacity, until it is large enough to be stored
 // in pages.
-void append_effects(const CommandRow& /*row*/, std::span<const std::string_view> /*args*/, Effects& effects) {
+void effects_of_append(const CommandRow& /*row*/, std::span<const std::string_view> /*args*/,
+                       Effects& effects) {
   effects.growth.extra_bytes = limits::kLargeBytesMin / 2;
 }
 
 // A comparison reveals something about the value, so it counts as a read.
-void delex_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_delex(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   effects.first_key_flags = args.size() == 2 ? kKeyRm | kKeyDelete : kKeyRw | kKeyAccess | kKeyDelete;
 }
 
 // The syntax is REST PUT key value [option value ...]. Every option except EX is a condition, which reads the
 // value.
-void rest_put_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_rest_put(const CommandRow& /*row*/, std::span<const std::string_view> args,
+                         Effects& effects) {
   const auto options = args.subspan(4);
   if (options.empty() || (options.size() == 2 && equals_ignore_case(options[0], "ex")))
     effects.first_key_flags = kBlindWrite;

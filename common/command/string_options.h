@@ -64,9 +64,9 @@ struct IncrementOptions {
 };
 std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words);
 
-void set_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-void append_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-void delex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-void rest_put_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_set(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_append(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_delex(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_rest_put(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

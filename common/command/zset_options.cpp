@@ -59,7 +59,7 @@ ZsetCombination parse_zset_combination(std::span<const std::string_view> args, Z
 }
 
 // ZINTER has the same options as ZUNION.
-void aggregate_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+void effects_of_aggregate(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (!has_keyword(args, "count")) return;
   const ZsetTarget target = row.is_write() ? ZsetTarget::kKey : ZsetTarget::kReply;
   effects.level =

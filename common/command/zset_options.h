@@ -39,6 +39,6 @@ struct ZsetCombination : ParsedOptions {
 ZsetCombination parse_zset_combination(std::span<const std::string_view> args, ZsetOperation operation,
                                        ZsetTarget target, ReleaseLevel level);
 
-void aggregate_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void effects_of_aggregate(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

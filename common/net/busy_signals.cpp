@@ -22,7 +22,7 @@ BusySignals::~BusySignals() {
 }
 
 void BusySignals::add(Line& line) {
-  if (!std::exchange(has_tried_to_start_, true)) start();
+  if (!std::exchange(has_tried_to_start_thread_, true)) start_thread();
   const std::scoped_lock lock(mutex_);
   lines_.insert(&line);
 }
@@ -32,7 +32,7 @@ void BusySignals::remove(Line& line) {
   lines_.erase(&line);
 }
 
-void BusySignals::start() {
+void BusySignals::start_thread() {
   INVARIANT(pthread_getcpuclockid(pthread_self(), &cpu_clock_) == 0);
   const auto body = [](void* self) { static_cast<BusySignals*>(self)->run(); };
   uv_thread_t thread{};
@@ -56,13 +56,13 @@ std::chrono::microseconds BusySignals::send_if_due() {
   const MonoTime now = loop_.now();
   const auto age = now - *began;
   if (age < limits::kBusyAfter) return limits::kBusyAfter - age;
-  if (age <= limits::kBusyMax && !is_blocked(now)) {
+  if (age <= limits::kBusyMax && !is_loop_blocked(now)) {
     for (Line* line : lines_) send(*line);
   }
   return limits::kBusyAfter;
 }
 
-bool BusySignals::is_blocked(MonoTime now) {
+bool BusySignals::is_loop_blocked(MonoTime now) {
   timespec used{};
   if (clock_gettime(cpu_clock_, &used) != 0) return true;  // The loop's thread has ended.
   const auto cpu_time = std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);

@@ -49,15 +49,15 @@ class BusySignals {
   std::mutex& mutex() { return mutex_; }
 
  private:
-  void start();
+  void start_thread();
   void run();
   // Sends the signals if they are due. Returns the time to wait before the next check.
   std::chrono::microseconds send_if_due();
-  bool is_blocked(MonoTime now);
+  bool is_loop_blocked(MonoTime now);
   static void send(Line& line);
 
   const Loop& loop_;
-  bool has_tried_to_start_ = false;
+  bool has_tried_to_start_thread_ = false;
   std::optional<uv_thread_t> thread_;
   clockid_t cpu_clock_{};  // The CPU-time clock of the loop's thread.
 

@@ -73,7 +73,7 @@ void BufferMemory::choose_clients_to_close(MonoTime now) {
     if (!shares && client_bytes_ <= client_bytes_max() + leaving) continue;
     if (!shares) leaving += weight;
     if (shared == 0 && account->is_mostly_shared_) shared = weight;
-    choose(*account);
+    choose_to_close(*account);
   }
 }
 
@@ -90,16 +90,16 @@ void BufferMemory::choose_long_holder_to_close(std::size_t bytes, std::size_t ho
     largest = account;
     most = weight;
   }
-  if (largest != nullptr) choose(*largest);
+  if (largest != nullptr) choose_to_close(*largest);
 }
 
-void BufferMemory::choose(Account& account) {
+void BufferMemory::choose_to_close(Account& account) {
   account.is_chosen_ = true;
   ++chosen_count_;
   account.on_chosen_();
 }
 
-SharedText BufferMemory::find_text(std::size_t key) {
+SharedText BufferMemory::find_shared_text(std::size_t key) {
   const std::scoped_lock lock(texts_mutex_);
   const auto found = shared_texts_.find(key);
   return found == shared_texts_.end() ? nullptr : found->second.lock();
@@ -107,13 +107,14 @@ SharedText BufferMemory::find_text(std::size_t key) {
 
 SharedText BufferMemory::share(std::string_view bytes, Use use) {
   const std::size_t key = key_of_shared_text(bytes);
-  SharedText known = find_text(key);
+  SharedText known = find_shared_text(key);
   if (known != nullptr && (known->data() == bytes.data() || *known == bytes) && known->size() == bytes.size())
     return known;
   // Other event loops receive the same message at the same time. The lock makes them wait for this copy
   // instead of making their own.
   const std::scoped_lock lock(texts_mutex_);
-  if (SharedText newer = find_text(key); newer != known && newer != nullptr && *newer == bytes) return newer;
+  if (SharedText newer = find_shared_text(key); newer != known && newer != nullptr && *newer == bytes)
+    return newer;
   constexpr std::size_t kNodeBytes = 160;
   const std::size_t cost = bytes.size() + kNodeBytes;
   if (!try_reserve(cost, cost)) return nullptr;
@@ -133,9 +134,9 @@ SharedText BufferMemory::share(std::string_view bytes, Use use) {
 }
 
 bool BufferMemory::begin_frame(std::size_t bytes, bool is_forced) {
-  for (std::size_t others = frame_bytes_;
+  for (std::size_t others = arriving_frame_bytes_;
        is_forced || others == 0 || others + bytes <= limits::link_share(limit_);) {
-    if (frame_bytes_.compare_exchange_weak(others, others + bytes)) return true;
+    if (arriving_frame_bytes_.compare_exchange_weak(others, others + bytes)) return true;
   }
   return false;
 }

@@ -65,7 +65,7 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   // already arriving. With `is_forced`, it always returns true. An accepted frame is counted until
   // end_frame().
   bool begin_frame(std::size_t bytes, bool is_forced);
-  void end_frame(std::size_t bytes) { frame_bytes_ -= bytes; }
+  void end_frame(std::size_t bytes) { arriving_frame_bytes_ -= bytes; }
 
  private:
   // Reserves `bytes` if they fit under the ceiling. `holding` is the caller's total afterwards. The more a
@@ -78,15 +78,15 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   // Called after a connection that holds `holding` bytes has failed to reserve `bytes` more. May choose a
   // larger, long-standing holder to be closed.
   void choose_long_holder_to_close(std::size_t bytes, std::size_t holding, MonoTime now);
-  void choose(Account& account);
-  SharedText find_text(std::size_t key);
+  void choose_to_close(Account& account);
+  SharedText find_shared_text(std::size_t key);
 
   const std::size_t limit_;
   std::atomic<std::size_t> total_bytes_{0};  // The memory of clients, common memory and reservations.
   std::atomic<std::size_t> client_bytes_{0};
   std::atomic<std::size_t> common_bytes_{0};
   std::atomic<std::size_t> replication_bytes_{0};
-  std::atomic<std::size_t> frame_bytes_{0};
+  std::atomic<std::size_t> arriving_frame_bytes_{0};
   // The number of connections that have been chosen to be closed, and are still open.
   std::atomic<std::size_t> chosen_count_{0};
   std::mutex accounts_mutex_;

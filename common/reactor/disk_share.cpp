@@ -49,17 +49,17 @@ void SnapshotThrottle::record_log_write(MonoTime began) {
   log_idle_at_ = now() + kLogIdleTime;
   if (slice_ended_ > began) return;
   // Cap the sample, because one stalled write says little about the next.
-  const auto took = std::min(now() - began, 2 * slice_time());
+  const auto took = std::min(now() - began, 2 * target_slice_duration());
   log_write_time_ += (took - log_write_time_) / kAveragedWrites;
 }
 
-std::chrono::microseconds SnapshotThrottle::slice_time() const {
+std::chrono::microseconds SnapshotThrottle::target_slice_duration() const {
   return std::max(kDiskSliceTimeMin, log_write_time_ * 3 / 2);
 }
 
-void SnapshotThrottle::record_slice(std::size_t bytes, MonoTime began) {
+void SnapshotThrottle::adapt_slice_size(std::size_t bytes, MonoTime began) {
   slice_ended_ = now();
-  if (now() - began > slice_time()) {
+  if (now() - began > target_slice_duration()) {
     slice_bytes_ -= slice_bytes_ / 4;
   } else if (bytes >= slice_bytes_) {
     slice_bytes_ += slice_bytes_ / 8;
@@ -86,10 +86,10 @@ std::size_t SnapshotThrottle::begin_slice() {
 void SnapshotThrottle::end_slice(std::size_t bytes, std::function<void()> proceed) {
   const bool was_limited = bytes <= slice_bytes_ && should_throttle_save();
   saved_bytes_ += bytes;
-  record_slice(bytes, slice_began_);
+  adapt_slice_size(bytes, slice_began_);
   if (!was_limited) return proceed();
   const std::chrono::duration<double> took = now() - slice_began_;
-  const bool has_stalled = took > kDiskStallFactor * slice_time();
+  const bool has_stalled = took > kDiskStallFactor * target_slice_duration();
   pause_factor_ = std::clamp(has_stalled ? 2 * pause_factor_ : pause_factor_ - took.count(),
                              kDiskPauseFactorMin, kDiskPauseFactorMax);
   pause_owed_ += std::chrono::duration_cast<std::chrono::microseconds>(took * pause_factor_);
@@ -108,7 +108,7 @@ void SnapshotThrottle::read_slice(const std::shared_ptr<RangeRead>& reading) {
   if (is_log_in_use()) wanted = std::min(wanted, std::max(slice_bytes_, kSentSliceBytesMin));
   const auto on_read = [this, reading, wanted, began = now()](const Result<std::string>& slice) {
     if (!slice) return reading->done(slice.error());
-    record_slice(slice->size(), began);
+    adapt_slice_size(slice->size(), began);
     reading->bytes += *slice;
     if (slice->size() == wanted && reading->bytes.size() < reading->bytes_max) return read_slice(reading);
     reading->done(std::move(reading->bytes));

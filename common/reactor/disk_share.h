@@ -54,8 +54,8 @@ class SnapshotThrottle {
   MonoTime now() const { return world_.clock.listening_time(); }
   bool is_log_in_use() const { return now() < log_idle_at_; }
   bool should_throttle_save() const;
-  std::chrono::microseconds slice_time() const;
-  void record_slice(std::size_t bytes, MonoTime began);
+  std::chrono::microseconds target_slice_duration() const;
+  void adapt_slice_size(std::size_t bytes, MonoTime began);
   // `reading` is a shared_ptr because the disk's callback must be copyable.
   void read_slice(const std::shared_ptr<RangeRead>& reading);
 

@@ -21,7 +21,7 @@ LocalStreamHub::LocalStreamHub(const World& world)
 
 void LocalStreamHub::schedule_delivery(LocalStream& stream) {
   streams_to_deliver_.push_back(&stream);
-  schedule_round();
+  schedule_delivery_round();
 }
 
 void LocalStreamHub::remove(LocalStream& stream) {
@@ -31,19 +31,19 @@ void LocalStreamHub::remove(LocalStream& stream) {
   if (busy_signal_streams_.empty()) busy_timer_.reset();
 }
 
-void LocalStreamHub::schedule_round() {
+void LocalStreamHub::schedule_delivery_round() {
   if (std::exchange(is_round_scheduled_, true)) return;
   const MonoTime turn = clock_.turn_time();
   const bool is_turn_spent = turn == turn_began_ && (rounds_in_turn_ >= kRoundsPerTurnMax ||
                                                      bytes_in_turn_ >= limits::kTurnBytesMax);
   if (std::exchange(turn_began_, turn) != turn || is_turn_spent) rounds_in_turn_ = bytes_in_turn_ = 0;
   auto round = [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->run_round();
+    if (const auto self = weak.lock()) self->run_delivery_round();
   };
   is_turn_spent ? scheduler_.post(std::move(round)) : scheduler_.at_turn_end(std::move(round));
 }
 
-void LocalStreamHub::run_round() {
+void LocalStreamHub::run_delivery_round() {
   ++rounds_in_turn_;
   streams_in_round_.swap(streams_to_deliver_);
   for (LocalStream* const& stream : streams_in_round_) {
@@ -55,7 +55,7 @@ void LocalStreamHub::run_round() {
   // Schedule the next round of deliveries only now, because its timing depends on how many bytes this round
   // has delivered.
   is_round_scheduled_ = false;
-  if (!streams_to_deliver_.empty()) schedule_round();
+  if (!streams_to_deliver_.empty()) schedule_delivery_round();
 }
 
 // Registers a stream that tells its peer when the server is alive but busy. The peer runs on the same event
@@ -211,19 +211,19 @@ void LocalStream::on_received(std::size_t bytes) {
 void LocalStream::pause_reading() {
   is_paused_ = true;
   record_high_output();
-  wake_other();  // input_room() may have grown.
+  flush_other_end();  // input_room() may have grown.
 }
 
 void LocalStream::resume_reading() {
   if (!std::exchange(is_paused_, false)) return;
-  wake_other();
+  flush_other_end();
   if (state_ != State::kOpen || other_end_ != nullptr) return;
   hub_->scheduler_.defer(guard_.wrap([this] {
     if (!is_paused_) finish(kClosedThere);
   }));
 }
 
-void LocalStream::wake_other() {
+void LocalStream::flush_other_end() {
   if (other_end_ != nullptr && !other_end_->output_.empty() && accepts_input()) other_end_->flush();
 }
 
@@ -234,7 +234,7 @@ void LocalStream::close() {
   if (state_ != State::kOpen) return;
   state_ = State::kClosing;
   finish_at_timeout(kClosedHere);
-  wake_other();
+  flush_other_end();
   flush();
 }
 
@@ -243,7 +243,7 @@ void LocalStream::abort() {
 }
 
 // If the owner has paused reading, it has not seen all its input yet, so it gets time to do so.
-void LocalStream::on_other_gone() {
+void LocalStream::on_other_end_gone() {
   other_end_ = nullptr;
   state_ == State::kOpen&& is_paused_ ? finish_at_timeout(kClosedThere) : finish(kClosedThere);
 }
@@ -269,7 +269,7 @@ void LocalStream::finish(const char* why) {
 
 void LocalStream::detach() {
   hub_->remove(*this);
-  if (other_end_ != nullptr) std::exchange(other_end_, nullptr)->on_other_gone();
+  if (other_end_ != nullptr) std::exchange(other_end_, nullptr)->on_other_end_gone();
 }
 
 }  // namespace ringhold

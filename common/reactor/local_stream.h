@@ -39,8 +39,8 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
   void schedule_delivery(LocalStream& stream);
   void add_busy_signal_stream(LocalStream& stream);
   void remove(LocalStream& stream);
-  void schedule_round();
-  void run_round();
+  void schedule_delivery_round();
+  void run_delivery_round();
   void send_busy_signals();
 
   Clock& clock_;
@@ -95,10 +95,10 @@ class LocalStream final : public Stream {
   void deliver();
   bool accepts_input() const;
   void on_received(std::size_t bytes);
-  void wake_other();
+  void flush_other_end();
   void trim_buffers(std::size_t sent_bytes);
   void record_high_output();
-  void on_other_gone();
+  void on_other_end_gone();
   void finish_at_timeout(const char* why);
   void finish(const char* why);
   void detach();

@@ -17,13 +17,13 @@ void merge_wait(std::vector<LongWait>& waits, LongWait wait) {
   if (waits.size() > limits::kLongWaitsMax) waits.pop_back();
 }
 
-void WaitReport::add_long(WaitName name, MonoTime since, std::string reason) {
+void WaitReport::add_long_wait(WaitName name, MonoTime since, std::string reason) {
   if (reason.size() > limits::kWaitReasonBytesMax) reason.resize(limits::kWaitReasonBytesMax);
   const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.turn_time() - since);
   merge_wait(waits_, {std::string(name.text), waited, std::move(reason)});
 }
 
-MonoTime WaitReport::first_seen(WaitName name, std::uint64_t instance) {
+MonoTime WaitReport::first_reported_at(WaitName name, std::uint64_t instance) {
   for (OngoingWait& one : ongoing_waits_) {
     if (one.name != name.text || one.instance != instance) continue;
     one.is_reported = true;

@@ -41,7 +41,7 @@ class WaitReport {
   template <typename... Args>
   void add(WaitName name, MonoTime since, fmt::format_string<Args...> reason, Args&&... args) {
     if (clock_.turn_time() - since >= limits::kLongWait)
-      add_long(name, since, fmt::format(reason, std::forward<Args>(args)...));
+      add_long_wait(name, since, fmt::format(reason, std::forward<Args>(args)...));
   }
   // Like add(), for a component that does not record when its wait began. The wait counts from the first of
   // the consecutive ticks that reported this name and `instance`. `instance` is any number that changes when
@@ -49,7 +49,7 @@ class WaitReport {
   template <typename... Args>
   void add_ongoing(WaitName name, std::uint64_t instance, fmt::format_string<Args...> reason,
                    Args&&... args) {
-    add(name, first_seen(name, instance), reason, std::forward<Args>(args)...);
+    add(name, first_reported_at(name, instance), reason, std::forward<Args>(args)...);
   }
 
   // Ends a tick, and returns its long waits, longest first.
@@ -63,8 +63,8 @@ class WaitReport {
     bool is_reported = false;  // True if the wait was reported in the current tick.
   };
 
-  void add_long(WaitName name, MonoTime since, std::string reason);
-  MonoTime first_seen(WaitName name, std::uint64_t instance);
+  void add_long_wait(WaitName name, MonoTime since, std::string reason);
+  MonoTime first_reported_at(WaitName name, std::uint64_t instance);
   void add_busy_time();
 
   const Clock& clock_;

@@ -31,10 +31,10 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
   const auto timeout = wait_time(row, args);
   timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // The shard reports an invalid timeout.
   client_.has_timeout = timeout_.count() != 0;
-  if (client_.has_timeout) end_after(timeout_);
+  if (client_.has_timeout) start_timeout(timeout_);
 }
 
-void BlockedCommand::end_after(std::chrono::milliseconds delay) {
+void BlockedCommand::start_timeout(std::chrono::milliseconds delay) {
   if (timeout_timer_ == nullptr) timeout_timer_ = scheduler_.make_timer([this] { end(); });
   timeout_timer_->start(delay);
 }
@@ -105,7 +105,7 @@ void BlockedCommand::leave(bool may_call_upstream) {
   if (waits_for_copies(*row_)) {
     // Give the WAIT command a little more time instead of ending it. It pops nothing, and would report too
     // few replicas if it ended now.
-    if (timeout_.count() == 0 || timeout_ > kWaitGraceTime) end_after(kWaitGraceTime);
+    if (timeout_.count() == 0 || timeout_ > kWaitGraceTime) start_timeout(kWaitGraceTime);
     return;
   }
   if (may_call_upstream) return end();
@@ -115,15 +115,16 @@ void BlockedCommand::leave(bool may_call_upstream) {
 }
 
 void BlockedCommand::watch_connection() {
-  if (has_client_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken("close-unseen"))
+  if (has_client_left_ || (disconnect_poll_timer_ != nullptr && disconnect_poll_timer_->active()) ||
+      broken("close-unseen"))
     return;
-  if (watch_timer_ == nullptr) {
-    watch_timer_ = scheduler_.make_timer([this] {
+  if (disconnect_poll_timer_ == nullptr) {
+    disconnect_poll_timer_ = scheduler_.make_timer([this] {
       if (is_active_)
         replies_.stream().has_peer_left() ? leave(/*may_call_upstream=*/true) : watch_connection();
     });
   }
-  watch_timer_->start(kWatchInterval);
+  disconnect_poll_timer_->start(kWatchInterval);
 }
 
 bool BlockedCommand::pops_elements() const {
@@ -188,7 +189,7 @@ bool BlockedCommand::put_back(std::string_view reply) {
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timeout_timer_));
-  scheduler_.destroy_later(std::move(watch_timer_));
+  scheduler_.destroy_later(std::move(disconnect_poll_timer_));
   // The client may have left unnoticed: the loop may not have polled its socket yet, or may have stopped
   // reading it.
   if (pops_elements() && !has_client_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())

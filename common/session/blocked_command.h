@@ -59,7 +59,7 @@ class BlockedCommand final : private ReplyFilter {
   void on_waiting() override { client_.is_waiting = true; }
   bool holds_back(std::string_view reply) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
-  void end_after(std::chrono::milliseconds delay);
+  void start_timeout(std::chrono::milliseconds delay);
   void end();
   bool pops_elements() const;
   // Returns true for BLMOVE and BRPOPLPUSH, which keep their element in a second list.
@@ -81,10 +81,10 @@ class BlockedCommand final : private ReplyFilter {
   // key of the latest of these commands.
   std::size_t unsent_pops_ = 0;
   std::string unsent_key_;
-  std::unique_ptr<Timer> watch_timer_;    // Polls for a disconnect. See watch_connection().
-  std::unique_ptr<Timer> timeout_timer_;  // Null if there is no timeout.
-  std::chrono::milliseconds timeout_{0};  // 0 means no timeout.
-  bool has_client_left_ = false;          // True once the client is known to have left.
+  std::unique_ptr<Timer> disconnect_poll_timer_;  // Polls for a disconnect. See watch_connection().
+  std::unique_ptr<Timer> timeout_timer_;          // Null if there is no timeout.
+  std::chrono::milliseconds timeout_{0};          // 0 means no timeout.
+  bool has_client_left_ = false;                  // True once the client is known to have left.
   bool is_active_ = false;
   bool is_finishing_ = false;
   bool unblocks_with_error_ = false;

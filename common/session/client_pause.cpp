@@ -31,7 +31,7 @@ bool is_paused_as_write(const CommandRow& row, Args args) {
 
 std::chrono::microseconds Pause::left(bool is_write, MonoTime now) {
   const std::scoped_lock lock(mutex_);
-  if (now >= writes_paused_until_) is_possible_ = false;
+  if (now >= writes_paused_until_) may_be_active_ = false;
   return (is_write ? writes_paused_until_ : all_paused_until_) - now;
 }
 
@@ -39,7 +39,7 @@ void Pause::extend(bool is_for_all, MonoTime until) {
   const std::scoped_lock lock(mutex_);
   writes_paused_until_ = std::max(writes_paused_until_, until);
   if (is_for_all) all_paused_until_ = std::max(all_paused_until_, until);
-  is_possible_ = true;
+  may_be_active_ = true;
 }
 
 void Pause::end() {
@@ -48,7 +48,7 @@ void Pause::end() {
 }
 
 void Pause::report_waits(WaitReport& waits, MonoTime now) {
-  if (!is_possible()) return;
+  if (!may_be_active()) return;
   const std::scoped_lock lock(mutex_);
   if (now >= writes_paused_until_) return;
   const bool is_for_all = now < all_paused_until_;
@@ -64,7 +64,7 @@ ClientPause::ClientPause(const SessionEnvironment& environment, const ClientStat
     : environment_(environment),
       client_(client),
       replies_(replies),
-      end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
+      pause_end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
       pending_writes_timer_(environment.world.scheduler.make_timer([this] { answer_if_writes_done(); })) {}
 
 // Some commands are exempt, so that an administrator can always log in and end the pause, and health probes
@@ -75,7 +75,7 @@ bool ClientPause::holds(const CommandRow& row, bool is_write) {
     return false;
   const auto left = environment_.pause.left(is_write, environment_.world.clock.turn_time());
   if (left.count() <= 0) return false;
-  end_timer_->start(left);
+  pause_end_timer_->start(left);
   held_at_command_count_ = client_.commands;
   return true;
 }

@@ -22,7 +22,7 @@ bool is_paused_as_write(const CommandRow& row, Args args);
 class Pause {
  public:
   // A lock-free check. If it returns false, there is certainly no pause.
-  bool is_possible() const { return is_possible_.load(std::memory_order_relaxed); }
+  bool may_be_active() const { return may_be_active_.load(std::memory_order_relaxed); }
   // Returns how long a command must wait. The result is zero or negative if it need not wait.
   std::chrono::microseconds left(bool is_write, MonoTime now);
   // Starts or extends a pause. An existing pause is never shortened.
@@ -31,7 +31,7 @@ class Pause {
   void report_waits(WaitReport& waits, MonoTime now);
 
  private:
-  std::atomic<bool> is_possible_ = false;
+  std::atomic<bool> may_be_active_ = false;
   std::mutex mutex_;
   MonoTime writes_paused_until_{};
   MonoTime all_paused_until_{};
@@ -58,7 +58,7 @@ class ClientPause {
   ReplyStream& replies_;
   std::optional<std::uint64_t>
       held_at_command_count_;  // The client's command count when a command was last held.
-  std::unique_ptr<Timer> end_timer_;
+  std::unique_ptr<Timer> pause_end_timer_;
   std::unique_ptr<Timer> pending_writes_timer_;
   Ticket ticket_ = 0;
   Guard guard_;

@@ -22,13 +22,13 @@ ConfigParameter tracked_keys_parameter(TrackedKeys& keys) {
 // --- commands ---
 
 void ClientTracker::execute(const CommandRow& row, Args args) {
-  if (row.id == CommandId::kClientTracking) return change_tracking(args);
-  if (row.id == CommandId::kClientCaching) return choose_caching(args[2]);
+  if (row.id == CommandId::kClientTracking) return execute_client_tracking(args);
+  if (row.id == CommandId::kClientCaching) return execute_client_caching(args[2]);
   row.id == CommandId::kClientGetredir ? replies_.write().integer(client_.tracking_redirect)
                                        : write_tracking_info();
 }
 
-void ClientTracker::change_tracking(Args args) {
+void ClientTracker::execute_client_tracking(Args args) {
   const Result<TrackingOptions> next = options_.after(args);
   if (!next) return replies_.error(next.error().message);
   std::vector<std::string_view> added;
@@ -43,7 +43,7 @@ void ClientTracker::change_tracking(Args args) {
   replies_.hold();
   const auto go_on = guard_.wrap([this, options = *next](bool has_target) {
     if (replies_.is_closed()) return;
-    if (!has_target) return confirm(fmt::format("-{}\r\n", kNoRedirectTarget));
+    if (!has_target) return reply_to_tracking_command(fmt::format("-{}\r\n", kNoRedirectTarget));
     // Start the count at 1, so that subscriptions which are confirmed synchronously do not trigger the reply
     // early.
     unconfirmed_count_ = 1;
@@ -78,17 +78,17 @@ void ClientTracker::on_subscription_changed(std::uint64_t id, std::string_view e
   if (id < first_subscription_id_) return;
   if (!error.empty()) subscription_error_ = error;
   if (--unconfirmed_count_ > 0) return;
-  if (subscription_error_.empty()) return confirm("+OK\r\n");
+  if (subscription_error_.empty()) return reply_to_tracking_command("+OK\r\n");
   turn_off();
-  confirm(std::exchange(subscription_error_, {}));
+  reply_to_tracking_command(std::exchange(subscription_error_, {}));
 }
 
-void ClientTracker::confirm(std::string_view reply) {
+void ClientTracker::reply_to_tracking_command(std::string_view reply) {
   replies_.release(/*resume=*/false);
   replies_.complete(ticket_, reply);
 }
 
-void ClientTracker::choose_caching(std::string_view word) {
+void ClientTracker::execute_client_caching(std::string_view word) {
   if (!options_.is_on) {
     return replies_.error(
         "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode "
@@ -145,7 +145,7 @@ void ClientTracker::on_executed(const CommandRow& row, Args args) {
   if (!records && !options_.broadcasts) return;
   for_each_read_key(row, args, [this, records](std::string_view key) {
     last_read_mark_ = replies_.queue().mark();
-    has_read_ = true;
+    has_read_key_ = true;
     if (records) keys_.add(client_.database, key, {client_.id, last_read_mark_});
   });
 }
@@ -153,7 +153,7 @@ void ClientTracker::on_executed(const CommandRow& row, Args args) {
 // Every shard reports a flush on every link, so only the first report after a read is passed on. The flush
 // may be this client's own command, whose reply must come first.
 void ClientTracker::invalidate_all() {
-  if (std::exchange(has_read_, false)) queue_.add({}, last_command_mark_);
+  if (std::exchange(has_read_key_, false)) queue_.add({}, last_command_mark_);
 }
 
 void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_view /*channel*/,

@@ -41,10 +41,10 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   std::size_t held_bytes() const { return queue_.held_bytes(); }
 
  private:
-  void change_tracking(Args args);
+  void execute_client_tracking(Args args);
   void apply_options(TrackingOptions options);
-  void confirm(std::string_view reply);
-  void choose_caching(std::string_view word);
+  void reply_to_tracking_command(std::string_view reply);
+  void execute_client_caching(std::string_view word);
   void set_caching_override(bool is_overridden);
   void write_tracking_info() const;
 
@@ -64,7 +64,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackingOptions options_;
   // True if CLIENT CACHING has overridden the default for the next command.
   bool is_caching_overridden_ = false;
-  bool has_read_ = false;  // True if the client has read a key since all keys were last invalidated.
+  bool has_read_key_ = false;  // True if the client has read a key since all keys were last invalidated.
   // The position in the reply queue (ReplyQueue::mark) after the client's last read.
   std::uint64_t last_read_mark_ = 0;
   // The position in the reply queue after the last command that does not block.

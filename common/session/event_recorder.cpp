@@ -25,20 +25,21 @@ bool shows_no_effect(std::string_view reply) {
 }  // namespace
 
 EventRecorder::~EventRecorder() {
-  for (auto& [ticket, awaited] : awaited_replies_) report(std::move(awaited.drafts), kUncertainReply);
+  for (auto& [ticket, awaited] : awaited_replies_)
+    report_if_executed(std::move(awaited.pending_events), kUncertainReply);
 }
 
 void EventRecorder::on_command(const CommandRow& row, Args args, Database database, bool is_queued) {
   if (row.id == CommandId::kMulti && client_.queued < 0) transaction_events_.clear();
   if (row.id == CommandId::kExec && client_.queued >= 0)
-    current_command_.drafts = std::exchange(transaction_events_, {});
+    current_command_.pending_events = std::exchange(transaction_events_, {});
   if (is_script(row) || row.routing == Routing::kShard) {
     register_caller();
   } else if (std::optional<ClusterEvent> event = command_event(row, args, client_, database)) {
-    is_queued ? queue(std::move(*event))
-              : current_command_.drafts.push_back({std::move(*event), std::nullopt});
+    is_queued ? add_transaction_event(std::move(*event))
+              : current_command_.pending_events.push_back({std::move(*event), std::nullopt});
   }
-  watch_reply();
+  install_reply_filter();
 }
 
 void EventRecorder::register_caller() {
@@ -53,9 +54,9 @@ void EventRecorder::register_caller() {
 
 // Duplicate flushes are dropped, because a transaction can flush only one database. Other commands that cause
 // events are rare in a transaction.
-void EventRecorder::queue(ClusterEvent event) {
+void EventRecorder::add_transaction_event(ClusterEvent event) {
   event.text += ", in a transaction";
-  const auto is_same = [&event](const PendingEvent& draft) { return draft.event.text == event.text; };
+  const auto is_same = [&event](const PendingEvent& pending) { return pending.event.text == event.text; };
   if (event.kind == EventKind::kFlush &&
       std::any_of(transaction_events_.begin(), transaction_events_.end(), is_same))
     return;
@@ -63,18 +64,18 @@ void EventRecorder::queue(ClusterEvent event) {
     transaction_events_.push_back({std::move(event), static_cast<std::size_t>(client_.queued)});
 }
 
-void EventRecorder::watch_reply() {
-  if (current_command_.drafts.empty() || replies_.filter() == this) return;
+void EventRecorder::install_reply_filter() {
+  if (current_command_.pending_events.empty() || replies_.filter() == this) return;
   current_command_.next = replies_.filter();
   replies_.set_filter(this);
 }
 
 // Install the reply filter again, because a transaction may have replaced it since on_command().
 void EventRecorder::execute(SessionBackend& backend, const CommandRow& row, Args args) {
-  watch_reply();
+  install_reply_filter();
   backend.execute(row, args);
-  if (!current_command_.drafts.empty() && replies_.has_written())
-    report(std::exchange(current_command_.drafts, {}), replies_.written());
+  if (!current_command_.pending_events.empty() && replies_.has_written())
+    report_if_executed(std::exchange(current_command_.pending_events, {}), replies_.written());
 }
 
 void EventRecorder::end_command() {
@@ -89,17 +90,17 @@ void EventRecorder::on_deferred(Ticket ticket) {
 
 std::string_view EventRecorder::on_reply(Ticket ticket, std::string_view reply) {
   AwaitedReply awaited = std::move(awaited_replies_.extract(ticket).mapped());
-  report(std::move(awaited.drafts), reply);
+  report_if_executed(std::move(awaited.pending_events), reply);
   return awaited.next != nullptr ? awaited.next->on_reply(ticket, reply) : reply;
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the events are moved out of it
-void EventRecorder::report(std::vector<PendingEvent> drafts, std::string_view reply) {
+void EventRecorder::report_if_executed(std::vector<PendingEvent> pending_events, std::string_view reply) {
   std::vector<std::string_view> elements;
   if (reply.starts_with('*')) {
     if (auto split = split_aggregate(reply); split.ok()) elements = std::move(*split);
   }
-  for (auto& [event, index_in_transaction] : drafts) {
+  for (auto& [event, index_in_transaction] : pending_events) {
     std::string_view own = reply;
     if (index_in_transaction && !reply.starts_with('-'))
       own = *index_in_transaction < elements.size() ? elements[*index_in_transaction] : "";

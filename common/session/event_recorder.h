@@ -41,14 +41,14 @@ class EventRecorder final : private ReplyFilter {
         index_in_transaction;  // The command's index in its transaction, if it is in one.
   };
   struct AwaitedReply {
-    std::vector<PendingEvent> drafts;
+    std::vector<PendingEvent> pending_events;
     ReplyFilter* next = nullptr;  // The next filter that needs to see the reply.
   };
 
   void register_caller();
-  void queue(ClusterEvent event);
-  void watch_reply();
-  void report(std::vector<PendingEvent> drafts, std::string_view reply);
+  void add_transaction_event(ClusterEvent event);
+  void install_reply_filter();
+  void report_if_executed(std::vector<PendingEvent> pending_events, std::string_view reply);
   void on_deferred(Ticket ticket) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
 

@@ -52,30 +52,30 @@ void InvalidationQueue::clear() {
   bytes_ = 0;
 }
 
-bool InvalidationQueue::has_ready() const {
+bool InvalidationQueue::has_ready_message() const {
   return !messages_by_mark_.empty() && replies_.queue().has_passed(messages_by_mark_.begin()->first);
 }
 
 // Sending is deferred, because a reply may be half written.
 void InvalidationQueue::on_replies() {
-  if (!has_ready() || std::exchange(is_send_scheduled_, true)) return;
-  environment_.world.scheduler.defer(guard_.wrap([this] { send_ready(); }));
+  if (!has_ready_message() || std::exchange(is_send_scheduled_, true)) return;
+  environment_.world.scheduler.defer(guard_.wrap([this] { send_ready_messages(); }));
 }
 
-void InvalidationQueue::send_ready() {
+void InvalidationQueue::send_ready_messages() {
   is_send_scheduled_ = false;
   std::vector<SharedText> messages;
-  while (has_ready()) {
+  while (has_ready_message()) {
     messages.push_back(std::move(messages_by_mark_.extract(messages_by_mark_.begin()).mapped()));
     bytes_ -= bytes_of(messages.back());
   }
   replies_.report_held();
   if (messages.empty()) return;
-  client_.tracking_redirect > 0 ? redirect(std::move(messages))
+  client_.tracking_redirect > 0 ? send_to_redirect_target(std::move(messages))
                                 : push_invalidations(client_, replies_, messages);
 }
 
-void InvalidationQueue::redirect(std::vector<SharedText> messages) {
+void InvalidationQueue::send_to_redirect_target(std::vector<SharedText> messages) {
   const auto deliver = [user = client_.user, messages = std::move(messages)](RespSession& target) {
     if (!target.is_of_user(user)) return false;
     push_invalidations(target.client(), target.replies(), messages);

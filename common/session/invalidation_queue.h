@@ -34,9 +34,9 @@ class InvalidationQueue {
   static constexpr std::size_t kNodeBytes = 96;
 
   static std::size_t bytes_of(const SharedText& keys) { return kNodeBytes + (keys ? keys->size() : 0); }
-  bool has_ready() const;
-  void send_ready();
-  void redirect(std::vector<SharedText> messages);
+  bool has_ready_message() const;
+  void send_ready_messages();
+  void send_to_redirect_target(std::vector<SharedText> messages);
 
   const SessionEnvironment& environment_;
   ClientState& client_;

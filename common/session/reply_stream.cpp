@@ -27,7 +27,7 @@ std::size_t size_of_pieces(std::span<const std::string_view> pieces) {
 }  // namespace
 
 [[gnu::flatten]] Ticket ReplyStream::defer() {
-  if (compound_ != nullptr) return kPartTicket;
+  if (exec_reply_ != nullptr) return kPartTicket;
   const bool muted = !ignores_reply_mode_ &&
                      (client_.reply_mode == ReplyMode::kOff || client_.reply_mode == ReplyMode::kSkipThis);
   const Ticket ticket = queue_.push({client_.last_command, clock_.turn_time(), muted, filter_});
@@ -83,18 +83,18 @@ void ReplyStream::release(bool resume) {
 }
 
 ByteBuffer& ReplyStream::erase_written() {
-  buffer_->truncate(reply_start_);
-  return *buffer_;
+  reply_buffer_->truncate(reply_start_);
+  return *reply_buffer_;
 }
 
 void ReplyStream::write_fatal(std::string_view text) {
-  buffer_ = nullptr;
+  reply_buffer_ = nullptr;
   error(text);
-  if (buffer_ != &stream_->output()) queue_.settle();
+  if (reply_buffer_ != &stream_->output()) queue_.settle();
 }
 
 void ReplyStream::write_slowly(std::unique_ptr<ReplySource> source) {
-  INVARIANT(buffer_ == &stream_->output() && slow_reply_ == nullptr);
+  INVARIANT(reply_buffer_ == &stream_->output() && slow_reply_ == nullptr);
   slow_reply_ = std::move(source);
 }
 
@@ -111,20 +111,20 @@ void ReplyStream::write_slow_piece() {
 
 ByteBuffer& ReplyStream::begin_compound() {
   const Ticket ticket = defer();
-  compound_ = std::make_unique<Compound>();
-  compound_->ticket = ticket;
+  exec_reply_ = std::make_unique<ExecReply>();
+  exec_reply_->ticket = ticket;
   hold();
-  return compound_->reply;
+  return exec_reply_->reply;
 }
 
 void ReplyStream::begin_part(const CommandRow& row, ReplyFilter& filter) {
-  buffer_ = nullptr;
-  compound_->part = {&row, clock_.turn_time(), /*muted=*/false, &filter};
+  reply_buffer_ = nullptr;
+  exec_reply_->part = {&row, clock_.turn_time(), /*muted=*/false, &filter};
 }
 
 void ReplyStream::end_compound() {
-  const std::unique_ptr<Compound> ended = std::exchange(compound_, nullptr);
-  buffer_ = nullptr;
+  const std::unique_ptr<ExecReply> ended = std::exchange(exec_reply_, nullptr);
+  reply_buffer_ = nullptr;
   release(/*resume=*/false);
   INVARIANT(ended->ticket != kPartTicket);
   complete(ended->ticket, ended->reply.view());
@@ -134,7 +134,7 @@ void ReplyStream::end_compound() {
 
 // Returns the buffer in which messages wait for the end of a reply, or null if they can be sent now.
 ByteBuffer* ReplyStream::message_buffer() {
-  if (compound_ != nullptr) return &compound_->messages;
+  if (exec_reply_ != nullptr) return &exec_reply_->messages;
   return slow_reply_ != nullptr && !broken("push-inside-reply") ? &messages_after_slow_reply_ : nullptr;
 }
 
@@ -178,13 +178,13 @@ void ReplyStream::close_for_memory() {
 
 std::size_t ReplyStream::unsent_with_messages() const {
   return stream_->unsent() + messages_after_slow_reply_.size() +
-         (compound_ != nullptr ? compound_->messages.size() : 0);
+         (exec_reply_ != nullptr ? exec_reply_->messages.size() : 0);
 }
 
 std::size_t ReplyStream::held_bytes() const {
   return queue_.bytes() +
          (slow_reply_ != nullptr ? slow_reply_->held() + messages_after_slow_reply_.capacity() : 0) +
-         (compound_ != nullptr ? compound_->reply.capacity() + compound_->messages.capacity() : 0);
+         (exec_reply_ != nullptr ? exec_reply_->reply.capacity() + exec_reply_->messages.capacity() : 0);
 }
 
 void ReplyStream::clear() {

@@ -63,12 +63,12 @@ class ReplyStream {
 
   // --- within a command: call either write() or defer(), exactly once ---
   ReplyWriter write() {
-    INVARIANT(buffer_ == nullptr);
-    buffer_ = compound_ != nullptr ? &compound_->reply
-              : queue_.empty()     ? &stream_->output()
-                                   : &queue_.push_ready();
-    reply_start_ = buffer_->size();
-    return {*buffer_, client_.version};
+    INVARIANT(reply_buffer_ == nullptr);
+    reply_buffer_ = exec_reply_ != nullptr ? &exec_reply_->reply
+                    : queue_.empty()       ? &stream_->output()
+                                           : &queue_.push_ready();
+    reply_start_ = reply_buffer_->size();
+    return {*reply_buffer_, client_.version};
   }
   void error(std::string_view text) { write().error(text); }
   Ticket defer();
@@ -110,7 +110,7 @@ class ReplyStream {
 
   // --- before and after a command ---
   void begin_command() {
-    buffer_ = nullptr;
+    reply_buffer_ = nullptr;
     ignores_reply_mode_ = false;
   }
   // Sends the current command's reply in spite of CLIENT REPLY OFF.
@@ -118,16 +118,16 @@ class ReplyStream {
   // Sets the filter for the next defer(). Null means no filter.
   void set_filter(ReplyFilter* filter) { filter_ = filter; }
   ReplyFilter* filter() const { return filter_; }
-  bool has_written() const { return buffer_ != nullptr; }
-  std::string_view written() const { return buffer_->view().substr(reply_start_); }
+  bool has_written() const { return reply_buffer_ != nullptr; }
+  std::string_view written() const { return reply_buffer_->view().substr(reply_start_); }
   // Erases the written reply, and returns its buffer so that a replacement can be written.
   ByteBuffer& erase_written();
   // Ends the written reply, and drops it if the client has turned replies off.
   void settle() {
-    if (compound_ != nullptr) return;
-    if (client_.reply_mode != ReplyMode::kOn && !ignores_reply_mode_) buffer_->truncate(reply_start_);
-    stats_.record_output(buffer_->size() - reply_start_);
-    if (buffer_ != &stream_->output()) queue_.settle();
+    if (exec_reply_ != nullptr) return;
+    if (client_.reply_mode != ReplyMode::kOn && !ignores_reply_mode_) reply_buffer_->truncate(reply_start_);
+    stats_.record_output(reply_buffer_->size() - reply_start_);
+    if (reply_buffer_ != &stream_->output()) queue_.settle();
   }
   // Writes the error with which the connection ends, regardless of CLIENT REPLY. Call it outside any command.
   void write_fatal(std::string_view text);
@@ -172,7 +172,7 @@ class ReplyStream {
            queue_.bytes() > limits::kOutputHighBytes;
   }
   bool is_writing_slowly() const { return slow_reply_ != nullptr; }
-  bool is_in_reply() const { return slow_reply_ != nullptr || compound_ != nullptr; }
+  bool is_in_reply() const { return slow_reply_ != nullptr || exec_reply_ != nullptr; }
   void write_slow_piece();
   std::size_t held_bytes() const;
   // From now on, deferred replies and messages are dropped.
@@ -183,7 +183,7 @@ class ReplyStream {
   void clear();
 
  private:
-  struct Compound {
+  struct ExecReply {
     Ticket ticket{};
     ReplyQueue::Waiting part;  // The command that is being executed.
     ByteBuffer reply;
@@ -210,7 +210,7 @@ class ReplyStream {
     if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
   }
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
-    return ticket == kPartTicket ? compound_->part : queue_.waiting(ticket);
+    return ticket == kPartTicket ? exec_reply_->part : queue_.waiting(ticket);
   }
 
   Stream* stream_;
@@ -225,10 +225,10 @@ class ReplyStream {
   // slowly.
   std::size_t expected_reply_bytes_ = limits::kReplyBytesExpected;
   // The buffer with the current command's reply. Null if the reply is deferred or not written yet.
-  ByteBuffer* buffer_ = nullptr;
-  std::size_t reply_start_ = 0;  // The reply's offset in buffer_.
+  ByteBuffer* reply_buffer_ = nullptr;
+  std::size_t reply_start_ = 0;  // The reply's offset in reply_buffer_.
   ReplyFilter* filter_ = nullptr;
-  std::unique_ptr<Compound> compound_;
+  std::unique_ptr<ExecReply> exec_reply_;
   std::unique_ptr<ReplySource> slow_reply_;
   ByteBuffer messages_after_slow_reply_;  // Messages that wait until the slow reply has been sent.
   std::size_t pushed_bytes_ = 0;  // An upper bound on the number of bytes from push() that are still unsent.

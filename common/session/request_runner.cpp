@@ -53,7 +53,7 @@ constexpr std::size_t kRewrittenWordsKept = 256;
 
 // Returns true if the command is executed exactly as it was sent: no transaction is open, and the command
 // needs no special handling.
-inline bool RequestRunner::is_plain(const CommandRow& row) const {
+inline bool RequestRunner::runs_as_sent(const CommandRow& row) const {
   return !is_in_transaction() && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock | kMayStore)) == 0;
 }
 
@@ -101,10 +101,10 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
 // Everything else goes to run_slow_path().
 bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
-  if (row == nullptr || !is_plain(*row) ||
+  if (row == nullptr || !runs_as_sent(*row) ||
       (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
       row->is_short_form() || row->is_audited() || !access_.is_allowed_by_fast_path(*row, args) ||
-      is_in_subscriber_mode() || environment_.pause.is_possible() ||
+      is_in_subscriber_mode() || environment_.pause.may_be_active() ||
       parser_.consumed() >= limits::kCountedStepBytes)
     return run_slow_path(args);
   if (backend_.must_wait(*row)) return false;
@@ -145,7 +145,7 @@ bool RequestRunner::run_slow_path(Args args) {
                             row->name));
   } else if (const std::string why = why_refused(*row, args); !why.empty()) {
     refuse(row, why);
-  } else if (!reserve(*row, args)) {
+  } else if (!reserve_memory(*row, args)) {
     refuse(row, text_of_error(kNoBufferMemory));
   } else {
     std::string types;
@@ -161,8 +161,9 @@ bool RequestRunner::run_slow_path(Args args) {
   return true;
 }
 
-bool RequestRunner::reserve(const CommandRow& row, Args args) {
-  keeps_memory_ = keeps_memory_ || !is_plain(row) || !row.is_for_shards() || is_kept_as_strings(row);
+bool RequestRunner::reserve_memory(const CommandRow& row, Args args) {
+  may_hold_memory_ =
+      may_hold_memory_ || !runs_as_sent(row) || !row.is_for_shards() || is_kept_as_strings(row);
   const bool is_queued = is_in_transaction() && transactions_->queues(row);
   const bool is_kept = !is_queued && is_kept_as_strings(row);
   const std::size_t copies = is_kept ? limits::kKeptCommandCopies : is_queued ? 1 : backend_.request_copies();
@@ -179,7 +180,7 @@ bool RequestRunner::reserve(const CommandRow& row, Args args) {
   return true;
 }
 
-std::size_t RequestRunner::kept_bytes() const {
+std::size_t RequestRunner::count_held_bytes() const {
   // Allow for several copies of the client's key and channel names, because CLIENT LIST and INFO copy them.
   constexpr std::size_t kNameCopies = 4;
   const bool keeps_command = !replies_.queue().has_passed(command_mark_);
@@ -248,7 +249,7 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
     return true;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
-  if (environment_.pause.is_possible()) {
+  if (environment_.pause.may_be_active()) {
     const bool is_write =
         exec != nullptr ? transactions_->has_queued(is_paused_as_write) : is_paused_as_write(row, args);
     if (pause().holds(row, is_write)) return true;
@@ -275,7 +276,7 @@ void RequestRunner::execute_or_queue_with_events(const CommandRow& row, Args arg
 void RequestRunner::execute_or_queue(const CommandRow& row, Args args) {
   const bool is_queued = is_in_transaction() && transactions_->queues(row);
   if (row.is_audited()) environment_.audit.record(row, args, client_, replies_.stream().peer(), is_queued);
-  if (is_plain(row)) return dispatch(row, args, row);
+  if (runs_as_sent(row)) return dispatch(row, args, row);
   if (is_queued) {
     if (row.id == CommandId::kClientCaching && tracker_ != nullptr) tracker_->on_caching_queued(args);
     const std::size_t bytes_max = environment_.world.network.memory().message_bytes_max();
@@ -285,13 +286,13 @@ void RequestRunner::execute_or_queue(const CommandRow& row, Args args) {
   const CommandRow& executed = runs_as_variant(row, args) ? command_row(row.twin) : row;
   if (executed.has(kBlocking) && client_.stamp.session != 0)
     return refuse(&row, "ERR a blocking command cannot be used after CLIENT STAMP");
-  if (&executed != &row) return run_variant(row, args);
+  if (&executed != &row) return run_as_twin_command(row, args);
   if (is_script(row)) return call_script(row, args);
   if (is_message(row)) return publish(row, args);
   if (row.id != CommandId::kExec || !transactions().exec(row)) dispatch(row, args, row);
 }
 
-void RequestRunner::run_variant(const CommandRow& row, Args args) {
+void RequestRunner::run_as_twin_command(const CommandRow& row, Args args) {
   const CommandRow& executed = command_row(row.twin);
   rewritten_args_.assign(args.begin(), args.end());
   rewritten_args_.front() = executed.name;
@@ -300,10 +301,10 @@ void RequestRunner::run_variant(const CommandRow& row, Args args) {
 
 // A script is routed by its first key.
 void RequestRunner::call_script(const CommandRow& row, Args args) {
-  if (names_no_script(row, args)) return fail(row, args, kUnknownScript);
+  if (names_no_script(row, args)) return reply_with_execution_error(row, args, kUnknownScript);
   std::vector<std::uint32_t> positions;
   if (const Result<void> found = key_positions(row, args, positions); !found)
-    return fail(row, args, found.error().message);
+    return reply_with_execution_error(row, args, found.error().message);
   const std::string_view key = positions.empty() ? std::string_view() : args[positions.front()];
   const bool is_one_slot = std::all_of(positions.begin(), positions.end(),
                                        [&](std::uint32_t at) { return slot_of(args[at]) == slot_of(key); });
@@ -320,7 +321,7 @@ void RequestRunner::call_script(const CommandRow& row, Args args) {
   dispatch(executed, rewritten_args_, row);
 }
 
-void RequestRunner::fail(const CommandRow& row, Args args, std::string_view error) {
+void RequestRunner::reply_with_execution_error(const CommandRow& row, Args args, std::string_view error) {
   begin_command(row, row.id);
   client_.stamp = {};
   replies_.error(error);

@@ -64,7 +64,7 @@ class RequestRunner {
   // Called when the session is ending. See BlockedCommand::finish().
   void finish();
   // Returns the memory that is held for the client, other than its replies and its commands at the shards.
-  std::size_t held_bytes() const { return keeps_memory_ ? kept_bytes() : 0; }
+  std::size_t held_bytes() const { return may_hold_memory_ ? count_held_bytes() : 0; }
   // Sets the parser's limit for clients that have authenticated.
   void set_bulk_bytes_max(std::size_t bytes_max);
   std::size_t bulk_bytes_max() const { return bulk_bytes_max_; }
@@ -76,13 +76,13 @@ class RequestRunner {
   std::shared_ptr<const ClientNames> names() const;
 
  private:
-  bool is_plain(const CommandRow& row) const;
+  bool runs_as_sent(const CommandRow& row) const;
   bool run_slow_path(Args args);
   bool must_wait(const CommandRow& row, Args args);
   // Reserves the memory that executing the command needs, not counting a reply from a shard. Returns false if
   // there is not enough.
-  bool reserve(const CommandRow& row, Args args);
-  std::size_t kept_bytes() const;
+  bool reserve_memory(const CommandRow& row, Args args);
+  std::size_t count_held_bytes() const;
   void begin_request();
   void end_request();
   // Returns the error if the client may not use the command, and otherwise an empty string. For EXEC, it also
@@ -100,10 +100,10 @@ class RequestRunner {
   void execute_or_queue(const CommandRow& row, Args args);
   // Like execute_or_queue(), for a client that has an EventRecorder or needs one now.
   void execute_or_queue_with_events(const CommandRow& row, Args args);
-  void run_variant(const CommandRow& row, Args args);
+  void run_as_twin_command(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   // Replies with an error that Redis finds only when it executes the command.
-  void fail(const CommandRow& row, Args args, std::string_view error);
+  void reply_with_execution_error(const CommandRow& row, Args args, std::string_view error);
   void publish(const CommandRow& row, Args args);
   // `shown` is the command as the client sent it, which statistics and logs use.
   void dispatch(const CommandRow& row, Args args, const CommandRow& shown);
@@ -149,7 +149,7 @@ class RequestRunner {
   // memory until the replies before command_mark_ have been sent.
   std::size_t command_bytes_ = 0;
   Ticket command_mark_ = 0;
-  bool keeps_memory_ = false;  // True once any command may have left memory behind.
+  bool may_hold_memory_ = false;  // True once any command may have left memory behind.
   // True if the last command was a monitoring command, or if an HTTP client has sent none yet.
   bool is_monitoring_client_ = false;
   bool has_new_rules_ = false;  // True if the client's rules have changed since MULTI.

@@ -60,7 +60,7 @@ void Subscriber::add_names(ClientNames& names) const {
   for (const auto& [kind, counted] : {std::pair{ChannelKind::kChannel, ClientNames::kChannel},
                                       std::pair{ChannelKind::kPattern, ClientNames::kPattern},
                                       std::pair{ChannelKind::kShard, ClientNames::kShardChannel}}) {
-    names[counted].count = count(kind);
+    names[counted].count = subscription_count(kind);
     for (auto next = ids_by_name_.lower_bound({kind, {}, ""});
          next != ids_by_name_.end() && next->first.kind == kind; ++next) {
       if (!names[counted].add(client_.channel_database(), next->first.text)) break;
@@ -75,7 +75,7 @@ void Subscriber::execute(const CommandRow& row, Args args) {
 }
 
 void Subscriber::subscribe(ChannelKind kind, Args names) {
-  if (count(kind) + names.size() > limits::kSubscriptionsMax)
+  if (subscription_count(kind) + names.size() > limits::kSubscriptionsMax)
     return replies_.error(
         fmt::format("ERR a client can subscribe to at most {} channels", limits::kSubscriptionsMax));
   if (!replies_.reserve_subscriptions(upstream_.subscribed_bytes(),
@@ -88,9 +88,9 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
         is_new) {
       names_by_id_[next_id_] = &entry->first;
       added.emplace_back(next_id_++, name);
-      ++count(kind);
+      ++subscription_count(kind);
     }
-    confirm(writer, kind, "subscribe", name);
+    write_confirmation(writer, kind, "subscribe", name);
   }
   if (added.empty()) return end_change();
   // Record all ids before sending the first, because each may be answered synchronously, and the last answer
@@ -107,35 +107,35 @@ void Subscriber::unsubscribe(ChannelKind kind, Args given) {
     }
   }
   ReplyWriter writer = begin_change();
-  if (names.empty()) confirm(writer, kind, "unsubscribe", std::nullopt);
+  if (names.empty()) write_confirmation(writer, kind, "unsubscribe", std::nullopt);
   std::vector<std::uint64_t> removed;
   for (const std::string& name : names) {
     if (const auto found = ids_by_name_.find({kind, {}, name}); found != ids_by_name_.end()) {
       removed.push_back(found->second);
-      drop(found->second);
+      drop_subscription(found->second);
     }
-    confirm(writer, kind, "unsubscribe", name);
+    write_confirmation(writer, kind, "unsubscribe", name);
   }
-  remove_upstream(removed);
+  unsubscribe_at_shards(removed);
 }
 
 void Subscriber::reset() {
   begin_change().simple("RESET");
   std::vector<std::uint64_t> all;
   for (const auto& [id, name] : names_by_id_) all.push_back(id);
-  for (const std::uint64_t id : all) drop(id);
-  remove_upstream(all);
+  for (const std::uint64_t id : all) drop_subscription(id);
+  unsubscribe_at_shards(all);
 }
 
-void Subscriber::drop(std::uint64_t id) {
+void Subscriber::drop_subscription(std::uint64_t id) {
   const auto dropped = names_by_id_.extract(id);
   if (!dropped) return;
-  --count(dropped.mapped()->kind);
+  --subscription_count(dropped.mapped()->kind);
   ids_by_name_.erase(ids_by_name_.find(*dropped.mapped()));
 }
 
-void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
-                         std::optional<std::string_view> name) const {
+void Subscriber::write_confirmation(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
+                                    std::optional<std::string_view> name) const {
   reply.push(3);
   reply.bulk(with_prefix(kind, verb));
   name ? reply.bulk(*name) : reply.null();
@@ -145,7 +145,7 @@ void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view 
   reply.integer(static_cast<std::int64_t>(total));
 }
 
-void Subscriber::remove_upstream(const std::vector<std::uint64_t>& ids) {
+void Subscriber::unsubscribe_at_shards(const std::vector<std::uint64_t>& ids) {
   if (ids.empty()) return end_change();
   pending_change_->unconfirmed_ids.insert(ids.begin(), ids.end());
   for (const std::uint64_t id : ids) upstream_.unsubscribe(id, *this);
@@ -169,7 +169,7 @@ void Subscriber::end_change() {
   const std::unique_ptr<PendingChange> ended = std::exchange(pending_change_, nullptr);
   replies_.release(/*resume=*/false);
   for (const std::uint64_t id : ended->failed_ids) {
-    drop(id);
+    drop_subscription(id);
     upstream_.unsubscribe(id, *this);
   }
   replies_.complete(ended->ticket, ended->error.empty() ? ended->reply.view() : ended->error);
@@ -228,7 +228,7 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   stats_.record_output(bytes);
   const std::size_t waiting = bytes + delayed_bytes_ + replies_.unsent_with_messages() +
                               (pending_change_ != nullptr ? pending_change_->messages.size() : 0);
-  if (!is_too_slow_for(waiting)) {
+  if (!is_client_too_slow(waiting)) {
     ByteBuffer* const place = waiting_buffer_for(channel, text, bytes);
     if (place == nullptr) return replies_.send_messages(pieces);
     if (!replies_.reserve_held(bytes)) return replies_.close_for_memory();
@@ -242,7 +242,7 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
 
 // Returns true if the client reads its messages too slowly, by the same rule as Redis's
 // client-output-buffer-limit for pubsub.
-bool Subscriber::is_too_slow_for(std::size_t waiting) {
+bool Subscriber::is_client_too_slow(std::size_t waiting) {
   if (waiting <= limits::kMessagesWaitingHigh) {
     slow_since_.reset();
     return false;

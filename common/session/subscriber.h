@@ -70,19 +70,19 @@ class Subscriber final : private SubscriptionHandler {
   void subscribe(ChannelKind kind, Args names);
   void unsubscribe(ChannelKind kind, Args given);
   // Removes a subscription locally, if it exists.
-  void drop(std::uint64_t id);
-  void remove_upstream(const std::vector<std::uint64_t>& ids);
+  void drop_subscription(std::uint64_t id);
+  void unsubscribe_at_shards(const std::vector<std::uint64_t>& ids);
   // Defers the command's reply until end_change(), and returns a writer for that reply.
   ReplyWriter begin_change();
   void end_change();
   // Returns the counter in the client's state for subscriptions of this kind.
-  std::size_t& count(ChannelKind kind) const {
+  std::size_t& subscription_count(ChannelKind kind) const {
     if (kind == ChannelKind::kShard) return client_.shard_channels;
     return kind == ChannelKind::kPattern ? client_.patterns : client_.channels;
   }
-  void confirm(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
-               std::optional<std::string_view> name) const;
-  bool is_too_slow_for(std::size_t waiting);
+  void write_confirmation(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
+                          std::optional<std::string_view> name) const;
+  bool is_client_too_slow(std::size_t waiting);
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
   void on_subscription_lost() override { replies_.close_for_memory(); }

@@ -59,8 +59,9 @@ bool TransactionRunner::has_queued(bool (*test)(const CommandRow&, Args)) {
 }
 
 std::size_t TransactionRunner::held_bytes() const {
-  return transaction_.held_bytes() +
-         (steps_ != nullptr ? steps_->transaction.held_bytes() + steps_->shard_reply.capacity() : 0);
+  return transaction_.held_bytes() + (stepwise_exec_ != nullptr ? stepwise_exec_->transaction.held_bytes() +
+                                                                      stepwise_exec_->shard_reply.capacity()
+                                                                : 0);
 }
 
 void TransactionRunner::end() {
@@ -192,10 +193,10 @@ void TransactionRunner::record_executed(std::span<const CommandId> ids, std::str
 
 void TransactionRunner::begin_steps(const CommandRow& exec) {
   client_.last_command = &exec;
-  steps_ =
+  stepwise_exec_ =
       std::make_unique<StepwiseExec>(std::move(transaction_), replies_.begin_compound(), client_.database);
   end();
-  Transaction& transaction = steps_->transaction;
+  Transaction& transaction = stepwise_exec_->transaction;
   if (!transaction.needs_shard()) return continue_steps();
   client_.database = transaction.database().value_or(client_.database);
   if (execute_step(transaction.row(), transaction.arguments(client_.database, client_.caller_text())))
@@ -203,40 +204,41 @@ void TransactionRunner::begin_steps(const CommandRow& exec) {
 }
 
 bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
-  StepwiseExec& steps = *steps_;
+  StepwiseExec& steps = *stepwise_exec_;
   replies_.begin_part(steps.row != nullptr ? row : command_row(CommandId::kExec), *this);
   steps.is_answered = false;
-  steps.is_starting = true;
+  steps.is_in_execute_step = true;
   if (steps.row != nullptr) {
     dispatch_(row, args, row);
   } else {
     execute_(row, args);
     client_.stamp = {};
   }
-  steps.is_starting = false;
+  steps.is_in_execute_step = false;
   return replies_.has_written() || steps.is_answered;
 }
 
 bool TransactionRunner::reserve_reply(std::size_t bytes) {
-  const std::size_t before = std::exchange(steps_->reserved_bytes, std::max(steps_->reserved_bytes, bytes));
+  const std::size_t before =
+      std::exchange(stepwise_exec_->reserved_bytes, std::max(stepwise_exec_->reserved_bytes, bytes));
   if (bytes <= before || replies_.reserve_held(bytes - before)) return true;
   replies_.close_for_memory();
   return false;
 }
 
 void TransactionRunner::complete_step(std::string_view reply) {
-  StepwiseExec& steps = *steps_;
+  StepwiseExec& steps = *stepwise_exec_;
   // Reserve twice the size of the shard's reply, because the reply is stored and its elements are then
   // copied.
   if (!reserve_reply(steps.reply.size() + (steps.row == nullptr ? 2 : 1) * reply.size())) return;
   steps.reply.append(reply);
   if (steps.row != nullptr) stats_.record_reply(steps.row->id, reply);
   steps.is_answered = true;
-  if (!steps.is_starting) steps.row == nullptr ? end_shard_step() : continue_steps();
+  if (!steps.is_in_execute_step) steps.row == nullptr ? end_shard_step() : continue_steps();
 }
 
 void TransactionRunner::end_shard_step() {
-  StepwiseExec& steps = *steps_;
+  StepwiseExec& steps = *stepwise_exec_;
   client_.database = steps.database;
   steps.shard_reply = steps.reply.view();
   auto elements = split_aggregate(steps.shard_reply);
@@ -252,7 +254,7 @@ void TransactionRunner::end_shard_step() {
 // Executes commands until one defers its reply.
 void TransactionRunner::continue_steps() {
   timer_.begin();
-  StepwiseExec& steps = *steps_;
+  StepwiseExec& steps = *stepwise_exec_;
   if (steps.next_command == 0) ReplyWriter(steps.reply, client_.version).array(steps.transaction.commands());
   while (steps.next_command < steps.transaction.commands()) {
     const std::size_t index = steps.next_command++;
@@ -269,7 +271,7 @@ void TransactionRunner::continue_steps() {
 }
 
 void TransactionRunner::end_steps() {
-  const std::unique_ptr<StepwiseExec> ended = std::exchange(steps_, nullptr);
+  const std::unique_ptr<StepwiseExec> ended = std::exchange(stepwise_exec_, nullptr);
   client_.last_command = &command_row(CommandId::kExec);
   replies_.end_compound();
 }

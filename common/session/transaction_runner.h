@@ -57,7 +57,7 @@ class TransactionRunner final : private ReplyFilter {
   void end();
   // Returns true if no command is queued or being executed, and no key is watched.
   bool is_empty() const {
-    return steps_ == nullptr && transaction_.commands() == 0 && !transaction_.watches();
+    return stepwise_exec_ == nullptr && transaction_.commands() == 0 && !transaction_.watches();
   }
 
   // Returns the command that EXEC would send to a shard now, or null if EXEC would fail.
@@ -96,8 +96,8 @@ class TransactionRunner final : private ReplyFilter {
     std::size_t reserved_bytes = 0;  // The number of bytes that are reserved for `reply`.
     // The command that the session is executing, or null while the shard executes its commands.
     const CommandRow* row = nullptr;
-    bool is_starting = false;  // True while execute_step() is on the stack.
-    bool is_answered = false;  // True if the deferred reply arrived before execute_step() returned.
+    bool is_in_execute_step = false;  // True while execute_step() is on the stack.
+    bool is_answered = false;         // True if the deferred reply arrived before execute_step() returned.
   };
 
   void begin_steps(const CommandRow& exec);
@@ -125,7 +125,7 @@ class TransactionRunner final : private ReplyFilter {
   Dispatch dispatch_;
   Execute execute_;
   Transaction transaction_;
-  std::unique_ptr<StepwiseExec> steps_;
+  std::unique_ptr<StepwiseExec> stepwise_exec_;
   std::vector<std::string> keys_to_watch_;     // The keys of the WATCH in flight.
   std::vector<CommandId> commands_to_record_;  // The commands of the EXEC that is being dispatched.
   std::map<Ticket, std::vector<CommandId>> execs_in_flight_;  // The commands of each EXEC in flight.

@@ -12,7 +12,7 @@ Result<void> BackupReading::next() {
         fmt::format("it is incomplete: it ends at byte {} without its last chunk", reader_.offset())};
   const Result<Chunk> chunk = reader_.next();
   if (!chunk) return chunk.error();
-  if (const Result<void> good = handle(*chunk); !good)
+  if (const Result<void> good = read_chunk(*chunk); !good)
     return Error{fmt::format("it is damaged at byte {}: {}", chunk->offset, good.error().message)};
   if (finished_ && !reader_.at_end())
     return Error{
@@ -22,7 +22,7 @@ Result<void> BackupReading::next() {
   return {};
 }
 
-Result<void> BackupReading::handle(const Chunk& chunk) {
+Result<void> BackupReading::read_chunk(const Chunk& chunk) {
   if ((chunk.kind == ChunkKind::kHeader) != (reader_.chunks() == 1))
     return Error{"the header is not the first chunk"};
   switch (chunk.kind) {
@@ -49,7 +49,7 @@ Result<void> BackupReading::read_entries(std::string_view body) {
   const auto records = decode_backup_entries(body);
   if (!records) return records.error();
   for (const BackupRecord& record : *records) {
-    count(record, /*new_key=*/true);
+    add_to_summary(record, /*new_key=*/true);
     if (Result<void> taken = on_record_(record, true, true); !taken) return taken;
   }
   return {};
@@ -68,7 +68,7 @@ Result<void> BackupReading::read_part(std::string_view body) {
     static_cast<BackupKey&>(part.record) = value.about;
     part.record.key = value.key;
   }
-  count(part.record, part.first);
+  add_to_summary(part.record, part.first);
   if (part.last) partial_values_.erase(part.number);
   return on_record_(part.record, part.first, part.last);
 }
@@ -85,7 +85,7 @@ Result<void> BackupReading::read_footer(std::string_view body, std::uint64_t byt
   return {};
 }
 
-void BackupReading::count(const BackupRecord& record, bool new_key) {
+void BackupReading::add_to_summary(const BackupRecord& record, bool new_key) {
   const auto type = static_cast<std::size_t>(record.type);
   if (record.type != ValueType::kString) summary_.items_of[type] += count_members(record.type, record.items);
   if (!new_key) return;

@@ -31,12 +31,12 @@ class BackupReading {
     std::string key;
   };
 
-  Result<void> handle(const Chunk& chunk);
+  Result<void> read_chunk(const Chunk& chunk);
   Result<void> read_header(std::string_view body);
   Result<void> read_entries(std::string_view body);
   Result<void> read_part(std::string_view body);
   Result<void> read_footer(std::string_view body, std::uint64_t bytes_before);
-  void count(const BackupRecord& record, bool new_key);
+  void add_to_summary(const BackupRecord& record, bool new_key);
 
   ChunkReader reader_;
   TakeRecord on_record_;

@@ -9,7 +9,7 @@
 namespace ringhold {
 
 // Returns true if the record is part of a value that was evicted before it was complete.
-bool BoundedRestorer::is_dropped(const BackupRecord& record, const HashedKey& key, bool last) {
+bool BoundedRestorer::belongs_to_evicted_value(const BackupRecord& record, const HashedKey& key, bool last) {
   if (partial_keys_.empty() && oversized_keys_.empty()) return false;
   const NamedKey name{record.database, record.key};
   const bool was_growing = last ? partial_keys_.erase(name) > 0 : partial_keys_.contains(name);
@@ -20,7 +20,7 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
   store_.free_slice(SIZE_MAX);
   store_.select(record.database);
   const HashedKey key = store_.hash(record.key);
-  if (is_dropped(record, key, last)) return {};
+  if (belongs_to_evicted_value(record, key, last)) return {};
   if (needed_bytes_ != 0 && !first && !record.items.empty()) drop_checked_items(store_, key);
   const Entry* before = first ? nullptr : store_.peek(key);
   const std::uint64_t bytes_before = before != nullptr ? store_.entry_bytes(*before) : 0;
@@ -43,20 +43,20 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
     store_.erase(key, place);
   } else if (rank && *rank >= evicted_rank_ && store_.live_bytes() > bound_.bytes_max) {
     store_.erase(key, place);
-  } else if (store_.live_bytes() > kept_bytes_ + kept_bytes_ / limits::kOverMemoryPart) {
-    evict();
+  } else if (store_.live_bytes() > bytes_after_eviction_ + bytes_after_eviction_ / limits::kOverMemoryPart) {
+    evict_to_limit();
   }
   return {};
 }
 
-void BoundedRestorer::evict() {
+void BoundedRestorer::evict_to_limit() {
   evicted_rank_ = store_.evictor().evict_exactly(now_, bound_.bytes_max, bound_.policy);
-  kept_bytes_ = std::max(store_.live_bytes(), bound_.bytes_max);
-  if (kept_bytes_ > bound_.ceiling) needed_bytes_ = kept_bytes_;
+  bytes_after_eviction_ = std::max(store_.live_bytes(), bound_.bytes_max);
+  if (bytes_after_eviction_ > bound_.ceiling) needed_bytes_ = bytes_after_eviction_;
 }
 
 std::uint64_t BoundedRestorer::finish() {
-  if (needed_bytes_ == 0 && store_.live_bytes() > bound_.bytes_max) evict();
+  if (needed_bytes_ == 0 && store_.live_bytes() > bound_.bytes_max) evict_to_limit();
   store_.free_slice(SIZE_MAX);
   return needed_bytes_;
 }

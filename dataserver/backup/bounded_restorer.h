@@ -28,8 +28,8 @@ class BoundedRestorer {
   std::uint64_t expired() const { return restorer_.expired(); }
 
  private:
-  bool is_dropped(const BackupRecord& record, const HashedKey& key, bool last);
-  void evict();
+  bool belongs_to_evicted_value(const BackupRecord& record, const HashedKey& key, bool last);
+  void evict_to_limit();
 
   Store& store_;
   const UnixMs now_;
@@ -41,7 +41,7 @@ class BoundedRestorer {
   // The lowest eviction rank among the keys that the last eviction removed.
   std::uint64_t evicted_rank_ = UINT64_MAX;
   // The size of the store after the last eviction, but at least the limit.
-  std::uint64_t kept_bytes_ = bound_.bytes_max;
+  std::uint64_t bytes_after_eviction_ = bound_.bytes_max;
   // The memory that the unevictable keys need, once they exceed the ceiling. From then on, keys are only
   // measured and not kept.
   std::uint64_t needed_bytes_ = 0;

@@ -51,14 +51,14 @@ Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& 
       paths[static_cast<std::uint64_t>(*number)] = segment_path_prefix_ + name.substr(stem.size());
   }
   for (const auto& [number, path] : paths) {
-    next_number_ = number + 1;
+    next_segment_number_ = number + 1;
     const Result<std::optional<Segment>> read = read_segment(path, take);
     if (!read) return read.error();
     const std::optional<Segment>& segment = *read;
     if (segment) {
       segments_.push_back(*segment);
     } else if (backup != nullptr) {
-      remove(path);
+      remove_segment_file(path);
     } else {
       log::warn(
           "ignoring {}, whose backup is missing: to get its keys back, stop this server and put that file in "
@@ -99,12 +99,12 @@ std::uint64_t Journal::bytes() const {
 void Journal::append(std::string_view record) {
   if (drops_records_) return;
   if (!std::exchange(has_new_segment_, true)) {
-    segments_.push_back({segment_path_prefix_ + std::to_string(next_number_++)});
+    segments_.push_back({segment_path_prefix_ + std::to_string(next_segment_number_++)});
     batches_.push_back({segments_.back().path, encode_journal_head(backups_)});
-    if (batches_.size() == 1) world_.scheduler.defer(write_guard_.wrap([this] { write_next(); }));
+    if (batches_.size() == 1) world_.scheduler.defer(write_guard_.wrap([this] { begin_next_write(); }));
   } else if (batches_.empty()) {
     batches_.push_back({segments_.back().path, std::nullopt});
-    world_.scheduler.defer(write_guard_.wrap([this] { write_next(); }));
+    world_.scheduler.defer(write_guard_.wrap([this] { begin_next_write(); }));
   } else if (batches_.size() == 1 && write_timer_->active()) {
     batches_.push_back({segments_.back().path, std::nullopt});
   }
@@ -126,7 +126,7 @@ DiskDone Journal::on_success(std::function<void()> next) {
   });
 }
 
-void Journal::write_next() {
+void Journal::begin_next_write() {
   if (batches_.empty()) return;
   write_timer_->start(kJournalWriteTimeout);
   if (!batches_.front().head) return write_batch();
@@ -146,22 +146,22 @@ void Journal::write_batch() {
   std::string frame = encode_journal_frame(offset_, std::exchange(batch.records, {}));
   offset_ += frame.size();
   const auto sync_name = [this] {
-    batches_.front().head ? world_.disk.sync_directory(directory_, on_success([this] { on_written(); }))
-                          : on_written();
+    batches_.front().head ? world_.disk.sync_directory(directory_, on_success([this] { on_batch_synced(); }))
+                          : on_batch_synced();
   };
   file_->append(std::move(frame), on_success([this, sync_name] {
-                  broken("journal-not-synced") ? on_written() : file_->sync(on_success(sync_name));
+                  broken("journal-not-synced") ? on_batch_synced() : file_->sync(on_success(sync_name));
                 }));
 }
 
-void Journal::on_written() {
+void Journal::on_batch_synced() {
   write_timer_->stop();
   const Batch batch = std::move(batches_.front());
   batches_.pop_front();
   // Remove the segment if a backup has made it obsolete while it was being created.
   const auto is_its = [&batch](const Segment& segment) { return segment.path == batch.path; };
-  if (std::none_of(segments_.begin(), segments_.end(), is_its)) remove(batch.path);
-  write_next();
+  if (std::none_of(segments_.begin(), segments_.end(), is_its)) remove_segment_file(batch.path);
+  begin_next_write();
   for (const Done& done : batch.waiting) done({});
 }
 
@@ -179,7 +179,7 @@ void Journal::fail(const Error& why) {
 }
 
 // A failure is harmless, because a leftover segment does not name the current backup, and so is not replayed.
-void Journal::remove(const std::string& path) {
+void Journal::remove_segment_file(const std::string& path) {
   ++pending_removals_;
   const DiskDone on_synced = guard_.wrap([this](const Result<void>& /*outcome*/) {
     if (--pending_removals_ == 0 && on_removed_) std::exchange(on_removed_, nullptr)();
@@ -208,7 +208,8 @@ void Journal::on_backup_saved() {
   backups_ = {backups_.back()};
   has_files_ = true;
   const auto obsolete_end = has_new_segment_ ? segments_.end() - 1 : segments_.end();
-  for (auto segment = segments_.begin(); segment != obsolete_end; ++segment) remove(segment->path);
+  for (auto segment = segments_.begin(); segment != obsolete_end; ++segment)
+    remove_segment_file(segment->path);
   segments_.erase(segments_.begin(), obsolete_end);
   // Close the removed file, because an open file would keep its disk space.
   if (!has_new_segment_ && batches_.empty()) file_.reset();

@@ -77,11 +77,11 @@ class Journal {
 
   // Returns nullopt if the segment does not continue the backup.
   Result<std::optional<Segment>> read_segment(const std::string& path, const TakeJournalRecord& take);
-  void write_next();
+  void begin_next_write();
   void write_batch();
-  void on_written();
+  void on_batch_synced();
   void fail(const Error& why);
-  void remove(const std::string& path);
+  void remove_segment_file(const std::string& path);
   // Returns a disk callback that calls `next` on success, and fail() on an error.
   DiskDone on_success(std::function<void()> next);
 
@@ -91,7 +91,7 @@ class Journal {
   // The backup that is in the backup file, followed by all backups that began after it.
   std::vector<BackupId> backups_;
   std::vector<Segment> segments_;
-  std::uint64_t next_number_ = 1;
+  std::uint64_t next_segment_number_ = 1;
   // True if the last segment was started after the last backup began.
   bool has_new_segment_ = false;
   // The queue of disk writes. The first batch is being written now.

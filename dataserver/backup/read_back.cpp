@@ -28,7 +28,7 @@ ReadBack::ReadBack(std::uint64_t file_bytes, std::uint64_t seed, CheckHeader che
     : file_bytes_(file_bytes), check_header_(std::move(check_header)), restorer_(seed) {}
 
 std::uint64_t ReadBack::next_step_bytes() const {
-  return reading_ ? ChunkReader::bytes_of_chunk(unread()) : kBackupFileHeaderBytes;
+  return backup_reading_ ? ChunkReader::bytes_of_chunk(unread()) : kBackupFileHeaderBytes;
 }
 
 void ReadBack::give(std::string_view bytes) {
@@ -41,21 +41,21 @@ void ReadBack::give(std::string_view bytes) {
 Result<void> ReadBack::step() {
   if (restorer_.free_dropped(limits::free_slice_entries)) return {};
   readable_bytes_ = next_step_bytes();
-  if (!reading_) {
+  if (!backup_reading_) {
     Result<ChunkReader> reader = ChunkReader::open(std::make_unique<BufferAsFile>(*this));
     if (!reader) return reader.error();
-    reading_.emplace(std::move(*reader), [this](const BackupRecord& record, bool first, bool last) {
+    backup_reading_.emplace(std::move(*reader), [this](const BackupRecord& record, bool first, bool last) {
       return restorer_.take(record, first, last);
     });
     return {};
   }
-  if (Result<void> good = reading_->next(); !good) return good;
-  is_finished_ = reading_->is_finished();
-  if (reading_->chunks().chunks() > 1) return {};
+  if (Result<void> good = backup_reading_->next(); !good) return good;
+  is_finished_ = backup_reading_->is_finished();
+  if (backup_reading_->chunks().chunks() > 1) return {};
   // The first chunk is the header, which may be large for a replica, so release its memory.
   buffer_.erase(0, std::exchange(consumed_bytes_, 0));
   buffer_.shrink_to_fit();
-  const BackupHeader header = std::move(reading_->summary().header);
+  const BackupHeader header = std::move(backup_reading_->summary().header);
   return check_header_ ? check_header_(header) : Result<void>();
 }
 

@@ -52,7 +52,7 @@ class ReadBack {
   std::size_t consumed_bytes_ = 0;  // The number of bytes of `buffer_` that have been read.
   std::size_t readable_bytes_ = 0;  // The number of bytes that the current step may still read.
   Restorer restorer_;
-  std::optional<BackupReading> reading_;
+  std::optional<BackupReading> backup_reading_;
   bool is_finished_ = false;
 };
 

@@ -30,7 +30,7 @@ class Backpressure final : public ShardObserver {
   }
   // Returns false if must_wait() is false for every command. This check is cheap, and needs no decoded
   // command.
-  bool is_possible() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
+  bool may_pause_commands() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
   // Returns true if a write on the whole keyspace must wait because slots are being handed over.
   bool awaits_hand_over() { return record_if_waiting(shard_.placement().is_handing_over()); }
 
@@ -40,7 +40,7 @@ class Backpressure final : public ShardObserver {
   void resume_in_turn(const Sessions& sessions, std::uint64_t& first) {
     const auto resume = [this, &first](auto from, auto to) {
       for (; from != to; ++from) {
-        if (!is_possible()) first = from->first + 1;
+        if (!may_pause_commands()) first = from->first + 1;
         from->second->resume();
       }
     };

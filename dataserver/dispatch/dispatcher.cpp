@@ -47,11 +47,11 @@ bool has_command(const Call& call, std::initializer_list<CommandId> ids) {
 Result<void> Dispatcher::find_keys(Call& call) {
   const CommandRow& row = *call.row;
   if (row.routing != Routing::kKeys && row.routing != Routing::kSplit) return {};
-  if (Result<void> found = key_positions(row, call.args, positions_); !found) return found;
-  INVARIANT(!positions_.empty());
-  call.keys = positions_;
-  const Slot first = shard_.store().slot(call.args[positions_.front()], call.database);
-  const bool one_slot = std::all_of(positions_.begin() + 1, positions_.end(), [&](std::uint32_t at) {
+  if (Result<void> found = key_positions(row, call.args, key_positions_); !found) return found;
+  INVARIANT(!key_positions_.empty());
+  call.keys = key_positions_;
+  const Slot first = shard_.store().slot(call.args[key_positions_.front()], call.database);
+  const bool one_slot = std::all_of(key_positions_.begin() + 1, key_positions_.end(), [&](std::uint32_t at) {
     return slot_of(call.args[at], call.database) == first;
   });
   // In an unsharded database, the keys that a pattern (as in SORT) names may be in any slot.
@@ -61,10 +61,10 @@ Result<void> Dispatcher::find_keys(Call& call) {
 
 std::string_view Dispatcher::encode(const Call& call) {
   constexpr std::size_t kKeptBytes = 64 * limits::kKiB;
-  encoded_.clear();
-  if (encoded_.capacity() > kKeptBytes) encoded_.release_if_empty();
-  encode_arguments(encoded_, call.args);
-  return encoded_.view();
+  encoded_arguments_.clear();
+  if (encoded_arguments_.capacity() > kKeptBytes) encoded_arguments_.release_if_empty();
+  encode_arguments(encoded_arguments_, call.args);
+  return encoded_arguments_.view();
 }
 
 // On a cache with a journal, a flush runs like a script, because its reply has to wait for the journal.
@@ -129,7 +129,7 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       call.slot,
       /*is_followed=*/true,
       runs_scripts(row) || is_chained,
-      growth(call),
+      estimate_growth(call),
       call.noloop_client};
   if (has_client_stamp(call) && shard_.log_level() >= kLevelOfSessionKinds) {
     command.command.session_kind = SessionKind::kClient;
@@ -163,7 +163,7 @@ void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uin
                                call.slot,
                                /*is_followed=*/call.sender == kAllSenders,
                                /*runs_ahead=*/false,
-                               growth(call)};
+                               estimate_growth(call)};
   shard_.submit(command, nullptr, client, tag);
 }
 

@@ -110,7 +110,7 @@ class Dispatcher {
   static Verdict admit_possible_flush(const Call& call, const AdmissionFacts& facts);
   Verdict admit_to_log(Call& call, AdmissionFacts facts);
   bool has_room(const Call& call) { return shard_.memory().has_room(*call.row, call.args, call.database); }
-  Growth growth(const Call& call) const {
+  Growth estimate_growth(const Call& call) const {
     if (!shard_.memory().may_bound(call.database) || call.row->is_read_only()) return {};
     return call.row->id == CommandId::kLoadStep ? growth_of_step(call.args)
                                                 : effects_of(*call.row, call.args).growth;
@@ -125,8 +125,8 @@ class Dispatcher {
   CacheJournal* const journal_;
   // True if the shard is durable. Caching this fact saves several virtual calls for each command.
   const bool has_log_;
-  std::vector<std::uint32_t> positions_;  // The storage behind Call::keys.
-  ByteBuffer encoded_;                    // The storage behind Call::encoded.
+  std::vector<std::uint32_t> key_positions_;  // The storage behind Call::keys.
+  ByteBuffer encoded_arguments_;              // The storage behind Call::encoded.
   IdleWrites idle_writes_{shard_};
 };
 

@@ -20,16 +20,16 @@ class TrialBudget {
   static constexpr int kFirstCredit = 4 * kFailureCost;
   static constexpr int kCreditMax = 16 * kFailureCost;
 
-  bool allows(MonoTime now) const { return credit_ >= kFailureCost || now >= next_period_; }
+  bool allows(MonoTime now) const { return credit_ >= kFailureCost || now >= next_trial_at_; }
   void record_success() { credit_ = std::min(std::max(credit_, kFailureCost) + 1, kCreditMax); }
   void record_failure(MonoTime now) {
     credit_ = std::max(credit_ - kFailureCost, 0);
-    next_period_ = now + kPeriod;
+    next_trial_at_ = now + kPeriod;
   }
 
  private:
   int credit_ = kFirstCredit;
-  MonoTime next_period_{};
+  MonoTime next_trial_at_{};
 };
 
 }  // namespace ringhold

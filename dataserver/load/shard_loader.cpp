@@ -55,17 +55,17 @@ void ShardLoader::execute(const CommandRow& row, CommandContext& context, const 
   context.reply.ok();
 }
 
-LoadJob* ShardLoader::predecessor_of(const LoadSpec& spec) {
+LoadJob* ShardLoader::job_replaced_by(const LoadSpec& spec) {
   return first_job_that(
       jobs_, [&](const LoadJob& job) { return !takes_several_jobs() || job.spec.name == spec.name; });
 }
 
-LoadJob* ShardLoader::job_of_run(std::string_view number) {
+LoadJob* ShardLoader::job_with_run_id(std::string_view number) {
   return first_job_that(jobs_,
                         [run = parse_uint64(number)](const LoadJob& job) { return run == job.spec.run; });
 }
 
-LoadJob* ShardLoader::open_job_of(std::uint64_t token) {
+LoadJob* ShardLoader::open_job_with_token(std::uint64_t token) {
   return first_job_that(jobs_, [token](const LoadJob& job) {
     return job.is_open() && (job.token == token || broken("old-run-accepted"));
   });
@@ -75,7 +75,7 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   const std::optional<std::uint64_t> token = parse_uint64(context.args[3]);
   const std::optional<LoadBegin> begin = decode_load_begin(context.args[4]);
   if (!token || !begin) return kMalformedLoad;
-  LoadJob* job = predecessor_of(begin->spec);
+  LoadJob* job = job_replaced_by(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
   // A tool of an earlier release has seen only the job that job_for_old_loaders() returns, so accept that
@@ -143,7 +143,7 @@ std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) 
   StepReader step(pieces.size() > 1 ? joined : pieces.front());
   const StepHead& head = step.head();
   if (!step.ok()) return kMalformedLoad;
-  LoadJob* job = open_job_of(head.token);
+  LoadJob* job = open_job_with_token(head.token);
   if (job == nullptr) return displaced();
   if (job->error.empty()) {
     if (head.number < job->next_step && !broken("step-applied-twice")) return {};
@@ -162,7 +162,7 @@ std::string ShardLoader::end(const CommandContext& context) {
   const bool is_done = equals_ignore_case(context.args[4], "done");
   if (!is_done && !equals_ignore_case(context.args[4], "abort")) return kMalformedLoad;
   const LoadPhase last = is_done ? LoadPhase::kDone : LoadPhase::kAborted;
-  LoadJob* job = job_of_run(context.args[3]);
+  LoadJob* job = job_with_run_id(context.args[3]);
   if (job == nullptr) return displaced();
   if (!job->is_open()) return job->phase == last ? std::string() : displaced();
   if (is_done && (!job->is_complete || !job->error.empty()))
@@ -191,7 +191,7 @@ void ShardLoader::mark_loaded(const LoadSpec& spec) {
 std::string ShardLoader::ask_to_finish(const CommandContext& context) {
   const std::optional<std::uint64_t> number = parse_uint64(context.args[4]);
   if (!number) return kMalformedLoad;
-  LoadJob* job = job_of_run(context.args[3]);
+  LoadJob* job = job_with_run_id(context.args[3]);
   if (job == nullptr || !job->is_open()) return displaced();
   if (job->finish.number != *number)
     job->finish = {.number = *number, .is_forced = equals_ignore_case(context.args[5], "force")};
@@ -201,12 +201,13 @@ std::string ShardLoader::ask_to_finish(const CommandContext& context) {
 std::string_view ShardLoader::refusal(const CommandRow& row, Database database) const {
   for (const LoadJob& job : jobs_) {
     if (!job.is_open()) continue;
-    if (const std::string_view error = refusal_by(job, row, database); !error.empty()) return error;
+    if (const std::string_view error = refusal_by_job(job, row, database); !error.empty()) return error;
   }
   return {};
 }
 
-std::string_view ShardLoader::refusal_by(const LoadJob& job, const CommandRow& row, Database database) const {
+std::string_view ShardLoader::refusal_by_job(const LoadJob& job, const CommandRow& row,
+                                             Database database) const {
   if (changes_functions(row)) return job.spec.has_functions ? kLoadInProgress : std::string_view();
   const bool is_about_keys =
       row.routing != Routing::kScatter || (row.group != CommandGroup::kScripting && !row.has(kAdminFlag));

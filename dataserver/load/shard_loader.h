@@ -67,12 +67,12 @@ class ShardLoader {
   std::string ask_to_finish(const CommandContext& context);
 
   bool takes_several_jobs() const { return store_.level() >= kLevelOfSeveralJobs; }
-  // Each of these functions returns null if there is no such job. predecessor_of() returns the job that a
+  // Each of these functions returns null if there is no such job. job_replaced_by() returns the job that a
   // BEGIN would take over or replace.
-  LoadJob* predecessor_of(const LoadSpec& spec);
-  LoadJob* job_of_run(std::string_view number);
-  LoadJob* open_job_of(std::uint64_t token);
-  std::string_view refusal_by(const LoadJob& job, const CommandRow& row, Database database) const;
+  LoadJob* job_replaced_by(const LoadSpec& spec);
+  LoadJob* job_with_run_id(std::string_view number);
+  LoadJob* open_job_with_token(std::uint64_t token);
+  std::string_view refusal_by_job(const LoadJob& job, const CommandRow& row, Database database) const;
   void mark_loaded(const LoadSpec& spec);
   void update_restrictions();
 

@@ -32,18 +32,18 @@ void ValueDigest::add(std::string_view item) {
   const std::uint64_t place = item_count_++;
   switch (type_) {
     case ValueType::kString:
-      sum_ = digest_of_string(item);
+      checksum_sum_ = digest_of_string(item);
       return;
     case ValueType::kList:
-      sum_ += checksum(item, place);
+      checksum_sum_ += checksum(item, place);
       return;
     case ValueType::kSet:
-      sum_ += checksum(item);
+      checksum_sum_ += checksum(item);
       return;
     case ValueType::kStream:
       return add_stream_item(item);
     case ValueType::kJson:
-      sum_ = json::digest_of(item);
+      checksum_sum_ = json::digest_of(item);
       return;
     case ValueType::kZset:
     case ValueType::kHash:
@@ -62,7 +62,7 @@ void ValueDigest::add(std::string_view item) {
     return;
   }
   const bool is_minus_zero = type_ == ValueType::kZset && item == score_item(-0.0).view();
-  sum_ += checksum(is_minus_zero ? score_item(0).view() : item, previous_checksum_);
+  checksum_sum_ += checksum(is_minus_zero ? score_item(0).view() : item, previous_checksum_);
 }
 
 void ValueDigest::add_stream_item(std::string_view bytes) {
@@ -77,13 +77,13 @@ void ValueDigest::add_stream_item(std::string_view bytes) {
       [[fallthrough]];
     case StreamItem::Kind::kHead:
     case StreamItem::Kind::kEntry:
-      sum_ += checksum(item->rest, id);
+      checksum_sum_ += checksum(item->rest, id);
       return;
     case StreamItem::Kind::kConsumer:
       consumer_checksums_[item->consumer] = checksum(item->rest, previous_checksum_);
       return;
     case StreamItem::Kind::kPending:
-      sum_ += checksum("pending", id ^ consumer_checksums_[item->consumer]);
+      checksum_sum_ += checksum("pending", id ^ consumer_checksums_[item->consumer]);
       return;
     case StreamItem::Kind::kProducerMarks:
     case StreamItem::Kind::kProduced:
@@ -92,7 +92,7 @@ void ValueDigest::add_stream_item(std::string_view bytes) {
 }
 
 std::uint64_t ValueDigest::value() const {
-  return checksum(type_row(type_).name, sum_);
+  return checksum(type_row(type_).name, checksum_sum_);
 }
 
 }  // namespace ringhold

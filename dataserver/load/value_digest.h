@@ -37,7 +37,7 @@ class ValueDigest {
   UnixMs deadline_ = kNoDeadline;  // The expiry time of the last field that was added.
   std::uint64_t expired_fields_ = 0;
   std::uint64_t item_count_ = 0;
-  std::uint64_t sum_ = 0;
+  std::uint64_t checksum_sum_ = 0;
   // The checksum of the last field, member or stream group that was added.
   std::uint64_t previous_checksum_ = 0;
   // The checksums of the consumers of the last stream group, by consumer number.

@@ -9,9 +9,9 @@ namespace ringhold {
 
 void BatchPace::record_commit(MonoTime proposed_at, MonoTime now) {
   constexpr std::chrono::seconds kPeriod{5};
-  if (now >= period_ends_) {
+  if (now >= period_ends_at_) {
     previous_fastest_commit_ = std::exchange(fastest_commit_, MonoTime::duration::max());
-    period_ends_ = now + kPeriod;
+    period_ends_at_ = now + kPeriod;
   }
   fastest_commit_ = std::min(fastest_commit_, now - proposed_at);
 }

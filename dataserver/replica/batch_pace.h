@@ -23,7 +23,7 @@ class BatchPace {
   // The duration of the fastest commit in the current measuring period, and in the previous period.
   MonoTime::duration fastest_commit_ = MonoTime::duration::max();
   MonoTime::duration previous_fastest_commit_ = MonoTime::duration::max();
-  MonoTime period_ends_{};
+  MonoTime period_ends_at_{};
 };
 
 }  // namespace ringhold

@@ -85,7 +85,7 @@ bool BatchUndo::roll_back() {
   // A rollback sends no keyspace notifications, because clients have never seen the changes.
   KeyEventQueue* events = store_.event_queue();
   store_.set_event_queue(nullptr);
-  for (const auto& [name, before] : saved_keys_) restore(name, before);
+  for (const auto& [name, before] : saved_keys_) restore_key(name, before);
   store_.set_event_queue(events);
   state_.changed_keys().roll_back();
   if (!broken("undo-keeps-replies")) state_.records().roll_back();
@@ -93,7 +93,7 @@ bool BatchUndo::roll_back() {
   return true;
 }
 
-void BatchUndo::restore(const NamedKey& name, const SavedKey& before) {
+void BatchUndo::restore_key(const NamedKey& name, const SavedKey& before) {
   if (broken("undo-keeps-new-keys") && before.copy == nullptr && before.reader == nullptr) return;
   const HashedKey key = store_.hash(name.name, name.database);
   if (const Place place = store_.find(key, store_.time_in(key.slot, log_time_), Use::kWrite))

@@ -55,7 +55,7 @@ class BatchUndo final : private KeyObserver {
   bool fits_undo_limit(std::size_t bytes) const {
     return saved_bytes_ + heap_.used_bytes() + bytes <= limits::undo_bytes_max;
   }
-  void restore(const NamedKey& name, const SavedKey& before);
+  void restore_key(const NamedKey& name, const SavedKey& before);
 
   ShardState& state_;
   Store& store_;

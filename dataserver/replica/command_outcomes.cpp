@@ -5,14 +5,14 @@
 namespace ringhold {
 
 namespace {
-// The maximum number of outcomes for which the buffer keeps its capacity between two calls of report().
+// The maximum number of outcomes for which the buffer keeps its capacity between two calls of report_pending_outcomes().
 constexpr std::size_t kOutcomeCapacityKept = 16384;
 constexpr std::size_t kLargeTextBytes = 64 * limits::kKiB;
 }  // namespace
 
 void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_view text,
                           const Stamp& stamp) {
-  if (pending.counted) writes_.end(pending.sender, *pending.counted);
+  if (pending.counted) unfinished_writes_.end(pending.sender, *pending.counted);
   pending.counted.reset();
   ReplicaClient* client = std::exchange(pending.client, nullptr);
   if (client == nullptr) return;
@@ -20,17 +20,17 @@ void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_v
   if (text.size() < kLargeTextBytes) {
     texts_.append(text);
   } else {
-    large_bytes_ += large_texts_.emplace_back(text).size();
+    large_texts_bytes_ += large_texts_.emplace_back(text).size();
   }
   if (end == CommandEnd::kMoved) moved_stamps_.push_back(stamp);
   if (std::exchange(is_report_scheduled_, true)) return;
-  world_.scheduler.defer(guard_.wrap([this] { report(); }));
+  world_.scheduler.defer(guard_.wrap([this] { report_pending_outcomes(); }));
 }
 
 // Reports all pending outcomes to their clients. Clients may submit more commands, or be destroyed, during
 // these callbacks.
-void CommandOutcomes::report() {
-  rounds_.before();
+void CommandOutcomes::report_pending_outcomes() {
+  report_hooks_.before();
   is_report_scheduled_ = false;
   outcomes_being_reported_.swap(pending_outcomes_);
   ByteBuffer texts = std::exchange(texts_, {});
@@ -45,7 +45,7 @@ void CommandOutcomes::report() {
     if (end.text_bytes >= kLargeTextBytes) {
       const std::string text = std::move(large_texts_.front());
       large_texts_.pop_front();
-      large_bytes_ -= text.size();
+      large_texts_bytes_ -= text.size();
       if (end.client != nullptr) end.client->on_end(end.tag, end.end, text, stamp);
     } else if (end.client != nullptr) {
       end.client->on_end(end.tag, end.end, texts.view().substr(end.text_at, end.text_bytes), stamp);
@@ -58,7 +58,7 @@ void CommandOutcomes::report() {
     outcomes_being_reported_ = std::vector<Outcome>();
   texts.clear();
   if (texts_.empty() && texts.capacity() <= limits::entry_payload_bytes) texts_ = std::move(texts);
-  rounds_.after();
+  report_hooks_.after();
 }
 
 void CommandOutcomes::forget(const ReplicaClient& client) {

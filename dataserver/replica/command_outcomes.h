@@ -83,18 +83,19 @@ struct PendingCommand {
 class CommandOutcomes {
  public:
   // These functions are called before and after each series of callbacks to clients.
-  struct Rounds {
+  struct ReportHooks {
     std::function<void()> before;
     std::function<void()> after;
   };
-  CommandOutcomes(const World& world, Rounds rounds) : world_(world), rounds_(std::move(rounds)) {}
+  CommandOutcomes(const World& world, ReportHooks report_hooks)
+      : world_(world), report_hooks_(std::move(report_hooks)) {}
 
   PendingCommand begin(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
     PendingCommand pending{&client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client};
     if (command.is_followed) {
       pending.counted = command.slot ? TouchedSlots::one(*command.slot)
                                      : TouchedSlots::of(command.command.arguments, command.command.database);
-      writes_.begin(command.sender, *pending.counted);
+      unfinished_writes_.begin(command.sender, *pending.counted);
     }
     return pending;
   }
@@ -104,9 +105,9 @@ class CommandOutcomes {
   void forget(const ReplicaClient& client);
 
   // Returns the slots of the commands that have begun and not ended.
-  const SlotWrites& writes() const { return writes_; }
+  const SlotWrites& writes() const { return unfinished_writes_; }
   // Returns the memory of the outcomes that have not been reported yet.
-  std::size_t held_bytes() const { return texts_.size() + large_bytes_; }
+  std::size_t held_bytes() const { return texts_.size() + large_texts_bytes_; }
 
  private:
   struct Outcome {
@@ -117,18 +118,18 @@ class CommandOutcomes {
     std::size_t text_bytes = 0;
   };
 
-  void report();
+  void report_pending_outcomes();
 
   World world_;
-  Rounds rounds_;
-  SlotWrites writes_;
+  ReportHooks report_hooks_;
+  SlotWrites unfinished_writes_;
   std::vector<Outcome> pending_outcomes_;  // The outcomes that have not been reported yet.
   std::vector<Outcome> outcomes_being_reported_;
   ByteBuffer texts_;
   // Large texts have their own allocations. Each can then reuse the memory of the elements that its command
   // has removed, and is freed as soon as it has been reported.
   std::deque<std::string> large_texts_;
-  std::size_t large_bytes_ = 0;
+  std::size_t large_texts_bytes_ = 0;
   // The stamps of the kMoved outcomes in `outcomes_being_reported_` and `pending_outcomes_`, in the same
   // order.
   std::deque<Stamp> moved_stamps_;

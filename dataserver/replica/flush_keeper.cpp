@@ -33,12 +33,12 @@ bool is_wholly_undone(const FlushRecord& flush) {
 }  // namespace
 
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
-    : clock_(clock), driver_(driver), kept_(driver.kept()), measure_disk_(std::move(disk)) {}
+    : clock_(clock), driver_(driver), kept_history_(driver.kept()), measure_disk_(std::move(disk)) {}
 
 // Decodes the FlushRecords of the kept flushes that were found at startup. An unreadable record gets the time
 // 0, so it expires.
 void FlushKeeper::decode_new_records() {
-  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  const std::vector<raft_io::KeptPoint>& points = kept_history_.list().points;
   while (flushes_.size() < points.size())
     flushes_.push_back(decode_flush_record(points[flushes_.size()].note).value_or(FlushRecord()));
 }
@@ -51,20 +51,20 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   // An emptied shard would take a snapshot immediately and drop its log, and `backup --no-snapshot` would
   // then not find the flush.
   if (has_keys) driver_.postpone_snapshot();
-  if (!kept_.add(entry, number, encode_flush_record(flush), has_keys)) return;
+  if (!kept_history_.add(entry, number, encode_flush_record(flush), has_keys)) return;
   flushes_.push_back(std::move(flush));
   if (has_keys) {
     stats_.newest = flushes_.back().time;
     stats_.kept_until = stats_.newest + keep_duration().count();
   }
-  if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
+  if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus_flushes();
 }
 
 // Records that a flush was undone, forgotten or completed. A restart replays old entries when the list
 // already has the flushes of later entries, and those later flushes must not be affected.
 void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
   decode_new_records();
-  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  const std::vector<raft_io::KeptPoint>& points = kept_history_.list().points;
   for (std::size_t at = 0; at < points.size() && points[at].entry.index.value <= entry.index.value; ++at) {
     FlushRecord& flush = flushes_[at];
     const bool is_at_place = points[at].entry.index.value == mark.entry && points[at].number == mark.number;
@@ -78,10 +78,10 @@ void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
         break;
       case FlushMark::Kind::kForgotten:
         flush.is_forgotten = true;
-        if (points[at].has_files()) kept_.drop_files(at);
+        if (points[at].has_files()) kept_history_.drop_files(at);
         break;
     }
-    kept_.set_note(at, encode_flush_record(flush));
+    kept_history_.set_note(at, encode_flush_record(flush));
   }
   update_stats();
 }
@@ -92,15 +92,15 @@ void FlushKeeper::on_read() {
 
 void FlushKeeper::tick(UnixMs now) {
   decode_new_records();
-  if (!is_being_read()) forget_expired(now);
-  if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus();
+  if (!is_being_read()) forget_expired_flushes(now);
+  if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus_flushes();
   free_disk_space();
   update_stats();
-  kept_.tick();
+  kept_history_.tick();
 }
 
-void FlushKeeper::forget(const std::vector<bool>& is_removed) {
-  kept_.forget(is_removed);
+void FlushKeeper::forget_flushes(const std::vector<bool>& is_removed) {
+  kept_history_.forget(is_removed);
   std::vector<FlushRecord> left;
   for (std::size_t at = 0; at < is_removed.size(); ++at) {
     if (!is_removed[at]) left.push_back(std::move(flushes_[at]));
@@ -108,19 +108,19 @@ void FlushKeeper::forget(const std::vector<bool>& is_removed) {
   flushes_ = std::move(left);
 }
 
-void FlushKeeper::forget_expired(UnixMs now) {
+void FlushKeeper::forget_expired_flushes(UnixMs now) {
   const auto has_expired = [&](const FlushRecord& flush) {
     return keep_duration().count() == 0 || now - flush.time >= keep_duration().count();
   };
   if (std::none_of(flushes_.begin(), flushes_.end(), has_expired)) return;
   std::vector<bool> is_removed(flushes_.size());
   std::transform(flushes_.begin(), flushes_.end(), is_removed.begin(), has_expired);
-  forget(is_removed);
+  forget_flushes(is_removed);
 }
 
 // Forgets the least valuable flushes beyond the limit. The newest flush always stays, because it tells a
 // restart which flushes in the log are already known.
-void FlushKeeper::forget_surplus() {
+void FlushKeeper::forget_surplus_flushes() {
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<std::size_t> order(flushes_.size() - 1);
   std::iota(order.begin(), order.end(), 0);
@@ -129,14 +129,14 @@ void FlushKeeper::forget_surplus() {
   std::vector<bool> is_removed(flushes_.size());
   for (std::size_t at = 0; at < flushes_.size() - limits::kKeptFlushesMax; ++at) {
     is_removed[order[at]] = true;
-    if (ranks[order[at]] != FlushRank::kRoutine && kept_.list().points[order[at]].has_files())
-      warn_of_loss(flushes_[order[at]], "there are too many flushes");
+    if (ranks[order[at]] != FlushRank::kRoutine && kept_history_.list().points[order[at]].has_files())
+      warn_cannot_undo(flushes_[order[at]], "there are too many flushes");
   }
-  forget(is_removed);
+  forget_flushes(is_removed);
 }
 
 void FlushKeeper::free_disk_space() {
-  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  const std::vector<raft_io::KeptPoint>& points = kept_history_.list().points;
   const auto has_files = [](const raft_io::KeptPoint& point) { return point.has_files(); };
   const bool lacks_room = driver_.take_lack_of_room();
   if (std::none_of(points.begin(), points.end(), has_files)) return driver_.end_postponement();
@@ -144,7 +144,7 @@ void FlushKeeper::free_disk_space() {
   const bool is_full = lacks_room && now >= next_deletion_at_;
   const std::optional<DiskSpace> disk = measure_disk_ ? measure_disk_() : std::nullopt;
   const bool is_short = missing_disk_bytes(disk, is_full) > 0;
-  if (kept_.is_removing() || (!is_short && (now < next_check_at_ || is_being_read()))) return;
+  if (kept_history_.is_removing() || (!is_short && (now < next_check_at_ || is_being_read()))) return;
   next_check_at_ = now + kFlushCheckInterval;
   if (is_full) next_deletion_at_ = now + kFullDiskPause;
 
@@ -154,8 +154,8 @@ void FlushKeeper::free_disk_space() {
   bool has_shared = false;
   for (std::size_t at = 0; at < points.size(); ++at) {
     const raft_io::KeptPoint& point = points[at];
-    has_shared = has_shared || (point.has_files() && kept_.is_shared(point));
-    if (!point.has_files() || kept_.is_shared(point)) continue;
+    has_shared = has_shared || (point.has_files() && kept_history_.is_shared(point));
+    if (!point.has_files() || kept_history_.is_shared(point)) continue;
     if (members.empty() || points[members.back().back()].snapshot != point.snapshot) {
       files.emplace_back();
       members.emplace_back();
@@ -167,19 +167,19 @@ void FlushKeeper::free_disk_space() {
   }
   for (std::size_t group = 0; group < files.size(); ++group) {
     for (const std::string& name : points[members[group].back()].files())
-      files[group].bytes += kept_.bytes_of(name).value_or(0);
+      files[group].bytes += kept_history_.bytes_of(name).value_or(0);
   }
   const std::vector<std::size_t> chosen = choose_files_to_delete(files, disk, is_full);
   for (const std::size_t group : chosen) {
     for (const std::size_t at : members[group]) {
-      if (ranks[at] != FlushRank::kRoutine) warn_of_loss(flushes_[at], "the disk is short");
-      kept_.drop_files(at);
+      if (ranks[at] != FlushRank::kRoutine) warn_cannot_undo(flushes_[at], "the disk is short");
+      kept_history_.drop_files(at);
     }
   }
   if (!has_shared || (is_short && chosen.empty())) driver_.end_postponement();
 }
 
-void FlushKeeper::warn_of_loss(const FlushRecord& flush, std::string_view why) const {
+void FlushKeeper::warn_cannot_undo(const FlushRecord& flush, std::string_view why) const {
   log::warn("{}: this replica can no longer undo the flush of {} keys {} s ago", why, keys_of(flush),
             std::max<UnixMs>(clock_.wall_ms() - flush.time, 0) / 1000);
 }
@@ -190,7 +190,7 @@ void FlushKeeper::update_stats() {
   for (std::size_t at = 0; at < flushes_.size(); ++at) {
     const FlushRecord& flush = flushes_[at];
     if (is_wholly_undone(flush)) continue;
-    if (kept_.list().points[at].has_files()) {
+    if (kept_history_.list().points[at].has_files()) {
       stats_.newest = flush.time;
       stats_.kept_until = flush.time + keep_duration().count();
     } else if (ranks[at] != FlushRank::kRoutine && !flush.keys.empty()) {

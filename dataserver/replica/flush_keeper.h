@@ -38,21 +38,22 @@ class FlushKeeper {
   FlushStats stats() const { return stats_; }
 
  private:
-  std::chrono::milliseconds keep_duration() const { return kept_.list().keep; }
+  std::chrono::milliseconds keep_duration() const { return kept_history_.list().keep; }
   bool is_being_read() const { return clock_.turn_time() < protected_until_; }
   void decode_new_records();
-  void forget(const std::vector<bool>& is_removed);
-  void forget_expired(UnixMs now);
-  void forget_surplus();
+  void forget_flushes(const std::vector<bool>& is_removed);
+  void forget_expired_flushes(UnixMs now);
+  void forget_surplus_flushes();
   void free_disk_space();
-  void warn_of_loss(const FlushRecord& flush, std::string_view why) const;
+  void warn_cannot_undo(const FlushRecord& flush, std::string_view why) const;
   void update_stats();
 
   Clock& clock_;
   raft_io::Driver& driver_;
-  raft_io::KeptHistory& kept_;
+  raft_io::KeptHistory& kept_history_;
   DiskGauge measure_disk_;
-  std::vector<FlushRecord> flushes_;  // The record of each kept flush, in the order of the list in `kept_`.
+  std::vector<FlushRecord>
+      flushes_;  // The record of each kept flush, in the order of the list in `kept_history_`.
   FlushStats stats_;
   MonoTime protected_until_{};
   // When the kept files are next checked against their limits of size and number. They are checked earlier if

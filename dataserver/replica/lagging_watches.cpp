@@ -23,23 +23,23 @@ void LaggingWatches::mark_as_counted(CommandWrites& writes) {
   if (writes.bytes().empty()) writes.add(ping);
 }
 
-void LaggingWatches::forget_unless_current(const ChangedKeys::Moment& now, raft::Term term) {
+void LaggingWatches::forget_outdated_watches(const ChangedKeys::Moment& now, raft::Term term) {
   if (now.era != era_ || term != term_) {
     *this = {};
     era_ = now.era;
     term_ = term;
-    known_from_ = now.command;
+    first_known_command_ = now.command;
   }
   if (unused_watches_.size() < limits::changed_keys_max) return;
   unused_watches_.clear();
-  known_from_ = now.command;
+  first_known_command_ = now.command;
 }
 
 void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
                             std::vector<std::string_view>& args, const ChangedKeys::Moment& now,
                             raft::Term term) {
   if (now.era == 0) return;
-  forget_unless_current(now, term);
+  forget_outdated_watches(now, term);
   if (command.stamp.session == 0) {
     const bool may_be_read_only = row.id == CommandId::kScriptWrites && args[3].empty();
     candidate_scripts_ += may_be_read_only ? 1 : 0;
@@ -49,27 +49,27 @@ void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
   const std::span<const std::string_view> watched = Envelope(row, args).watched();
   if (watched.empty()) return;
   const auto first = static_cast<std::size_t>(watched.data() - args.data());
-  correct(std::span(args).subspan(first, watched.size()), command.database);
+  correct_watch_states(std::span(args).subspan(first, watched.size()), command.database);
 }
 
 void LaggingWatches::after_watch(std::span<const std::string_view> keys, Database database,
                                  const ChangedKeys::Moment& now, raft::Term term) {
-  forget_unless_current(now, term);
+  forget_outdated_watches(now, term);
   for (const std::string_view key : keys)
     unused_watches_[{hash_of_watched(key, database), now.command}] = candidate_scripts_;
 }
 
-void LaggingWatches::correct(std::span<std::string_view> watched, Database database) {
+void LaggingWatches::correct_watch_states(std::span<std::string_view> watched, Database database) {
   corrected_states_.clear();
   // Maps each number that the leader returned to its correction, because one WATCH may name many keys.
   std::map<std::uint64_t, std::uint64_t> found;
   for (std::size_t i = 0; i < watched.size(); i += 2) {
     std::string_view& state = watched[i + 1];
     const auto reported = ChangedKeys::moment_of(state);
-    if (!reported || reported->era != era_ || reported->command < known_from_) continue;
+    if (!reported || reported->era != era_ || reported->command < first_known_command_) continue;
     const std::uint64_t key = hash_of_watched(watched[i], database);
     const auto [count, is_new] = found.try_emplace(reported->command);
-    if (is_new) count->second = find(key, reported->command);
+    if (is_new) count->second = find_true_count(key, reported->command);
     unused_watches_.erase({key, count->second});
     if (count->second != reported->command)
       state = corrected_states_.emplace_back(ChangedKeys::with_moment(state, {era_, count->second}));
@@ -79,7 +79,7 @@ void LaggingWatches::correct(std::span<std::string_view> watched, Database datab
 // The lag grows by at most one with each script. If there is a lag, clients use read-only scripts, so prefer
 // the WATCH for which all candidate scripts were read-only. Otherwise take the latest WATCH within the
 // possible lag. If there is none, the leader already lagged before the first known command.
-std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t reported) {
+std::uint64_t LaggingWatches::find_true_count(std::uint64_t key, std::uint64_t reported) {
   const auto is_of_key = [&](auto watch) {
     return watch != unused_watches_.end() && watch->first.first == key;
   };

@@ -51,24 +51,24 @@ class LaggingWatches {
   // The hash of a key, and the command count at its WATCH.
   using Watch = std::pair<std::uint64_t, std::uint64_t>;
 
-  void forget_unless_current(const ChangedKeys::Moment& now, raft::Term term);
-  void correct(std::span<std::string_view> watched, Database database);
+  void forget_outdated_watches(const ChangedKeys::Moment& now, raft::Term term);
+  void correct_watch_states(std::span<std::string_view> watched, Database database);
   // Returns the true command count at the WATCH of `key` that the leader answered with `reported`.
-  std::uint64_t find(std::uint64_t key, std::uint64_t reported);
+  std::uint64_t find_true_count(std::uint64_t key, std::uint64_t reported);
 
   std::uint64_t era_ = 0;
   raft::Term term_;
   // WATCHes before this command count are not in `unused_watches_`.
-  std::uint64_t known_from_ = 0;
-  // The number of scripts since `known_from_` that may have been read-only.
+  std::uint64_t first_known_command_ = 0;
+  // The number of scripts since `first_known_command_` that may have been read-only.
   std::uint64_t candidate_scripts_ = 0;
-  // True if a write without a stamp, other than such a script, has occurred since `known_from_`.
+  // True if a write without a stamp, other than such a script, has occurred since `first_known_command_`.
   bool has_unstamped_writes_ = false;
   // The WATCHes that no EXEC has used yet, each with the value of `candidate_scripts_` at that WATCH.
   std::map<Watch, std::uint64_t> unused_watches_;
-  // The difference between the true and the reported command count at the WATCH that find() returned last.
+  // The difference between the true and the reported command count at the WATCH that find_true_count() returned last.
   std::uint64_t lag_ = 0;
-  // The value of `candidate_scripts_` at the WATCH that find() returned last.
+  // The value of `candidate_scripts_` at the WATCH that find_true_count() returned last.
   std::uint64_t scripts_at_lag_ = 0;
   // The corrected watch states of the last EXEC.
   std::deque<std::string> corrected_states_;

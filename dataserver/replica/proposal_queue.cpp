@@ -51,7 +51,7 @@ ProposalQueue::ProposalQueue(const World& world, Dependencies dependencies)
       outcomes_(dependencies.outcomes),
       scripts_(dependencies.scripts),
       next_log_time_(std::move(dependencies.next_log_time)),
-      on_command_ran_(std::move(dependencies.on_ran_ahead)),
+      on_command_ran_ahead_(std::move(dependencies.on_ran_ahead)),
       deadline_(dependencies.deadline),
       retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
 
@@ -59,7 +59,7 @@ ProposalQueue::ProposalQueue(const World& world, Dependencies dependencies)
 
 void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
   if (batch_for_insertions_ != nullptr) [[unlikely]]
-    return insert(command, client, tag);
+    return insert_into_running_batch(command, client, tag);
   if (open_batch_ == nullptr) open_batch_ = &begin_batch(queued_.end());
   Proposal& batch = *open_batch_;
   batch.write(command.command);
@@ -79,10 +79,10 @@ void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client,
 void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done) {
   Proposal entry;
   entry.done = std::move(done);
-  if (!leads()) return report(entry, /*is_applied=*/false);
+  if (!leads()) return schedule_done_callback(entry, /*is_applied=*/false);
   entry.origin = world_.rng.next();
   entry.since = world_.clock.turn_time();
-  set_parts(entry, raft::make_payload(std::move(payload)));
+  split_into_entries(entry, raft::make_payload(std::move(payload)));
   auto place = queued_.end();
   if (is_barrier) {
     close_open_batch();
@@ -101,11 +101,11 @@ void ProposalQueue::add_empty_batch() {
 ProposalQueue::Proposal& ProposalQueue::begin_batch(Proposals::iterator before) {
   Proposal& batch = *queued_.emplace(before);
   batch.since = world_.clock.turn_time();
-  begin_writing(batch);
+  write_batch_head(batch);
   return batch;
 }
 
-void ProposalQueue::begin_writing(Proposal& batch) {
+void ProposalQueue::write_batch_head(Proposal& batch) {
   BatchHead head;
   head.wall_ms = next_log_time_();
   head.seed = world_.rng.next();
@@ -148,8 +148,8 @@ bool ProposalQueue::should_keep_gathering() {
 void ProposalQueue::pump() {
   if (std::exchange(is_pumping_, true)) return;
   const Guard::Watch life = guard_.watch();
-  while (!queued_.empty() && leads() && obstacle().empty()) {
-    advance_front();
+  while (!queued_.empty() && leads() && why_front_waits().empty()) {
+    advance_first_proposal();
     if (life.expired()) return;
   }
   is_pumping_ = false;
@@ -160,7 +160,7 @@ void ProposalQueue::pump() {
     retry_timer_->start(kPumpRetryPause);
 }
 
-std::string_view ProposalQueue::obstacle() const {
+std::string_view ProposalQueue::why_front_waits() const {
   const Proposal& first = queued_.front();
   if (first.is_running) return kAwaitsScript;
   if (core()->transferring()) return "the leadership is being transferred";
@@ -213,12 +213,12 @@ bool ProposalQueue::may_overlap() const {
          (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
 }
 
-void ProposalQueue::advance_front() {
+void ProposalQueue::advance_first_proposal() {
   Proposal& first = queued_.front();
-  if (!first.parts.empty()) return propose_part();
+  if (!first.parts.empty()) return propose_next_entry();
   first.runs_ahead = must_run_ahead(first);
   seal(first);
-  first.runs_ahead ? run_ahead(first) : set_parts(first, first.payload);
+  first.runs_ahead ? run_ahead(first) : split_into_entries(first, first.payload);
 }
 
 void ProposalQueue::seal(Proposal& batch) {
@@ -233,7 +233,7 @@ void ProposalQueue::seal(Proposal& batch) {
   batch.sealed_at = world_.clock.turn_time();
 }
 
-void ProposalQueue::set_parts(Proposal& proposal, const raft::Payload& payload) {
+void ProposalQueue::split_into_entries(Proposal& proposal, const raft::Payload& payload) {
   if (payload->size() <= limits::entry_payload_bytes) {
     proposal.parts.push_back(payload);
   } else {
@@ -243,7 +243,7 @@ void ProposalQueue::set_parts(Proposal& proposal, const raft::Payload& payload) 
   for (const raft::Payload& part : proposal.parts) bytes_ += cost_of_part(part);
 }
 
-void ProposalQueue::propose_part() {
+void ProposalQueue::propose_next_entry() {
   Proposal& first = queued_.front();
   raft::Payload part = std::move(first.parts[first.parts_proposed++]);
   const std::size_t bytes = cost_of_part(part);
@@ -251,23 +251,23 @@ void ProposalQueue::propose_part() {
   if (first.parts_proposed == first.parts.size()) proposed_.splice(proposed_.end(), queued_, queued_.begin());
   driver_.propose(std::move(part),
                   [this, origin = first.origin, bytes](raft_io::ProposalEnd end, const std::string& /*why*/) {
-                    on_part_end(origin, bytes, end);
+                    on_entry_ended(origin, bytes, end);
                   });
 }
 
 // Called when one of the log entries of a proposal has ended. If one entry is not applied, the whole proposal
 // fails.
-void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
+void ProposalQueue::on_entry_ended(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
   proposed_bytes_ -= bytes;
   bytes_ -= bytes;
-  Proposal* proposal = find(origin);
+  Proposal* proposal = find_proposal(origin);
   if (proposal != nullptr && end != raft_io::ProposalEnd::kApplied) {
     if (end == raft_io::ProposalEnd::kRefused && proposal->runs_ahead) state_.give_up_ahead();
     fail(*proposal, end == raft_io::ProposalEnd::kUnknown ? CommandEnd::kUnknown : CommandEnd::kMoved);
   } else if (proposal != nullptr && ++proposal->parts_applied == proposal->parts.size()) {
     if (!proposal->is_batch()) {
       Proposal entry = remove(*proposal);
-      report(entry, /*is_applied=*/true);
+      schedule_done_callback(entry, /*is_applied=*/true);
     } else if (proposal == replying_batch_) {
       record_commit(remove(*proposal));
     } else {
@@ -322,11 +322,12 @@ void ProposalQueue::after_command(RunningBatch& running, std::size_t position, s
   const PendingCommand& command = queued_.front().commands[position];
   if (command.client != nullptr) command.client->on_ran_ahead(command.tag, reply);
   batch_for_insertions_ = broken("script-wakes-late") ? nullptr : &running;
-  on_command_ran_();
+  on_command_ran_ahead_();
   batch_for_insertions_ = nullptr;
 }
 
-void ProposalQueue::insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
+void ProposalQueue::insert_into_running_batch(const ReplicaCommand& command, ReplicaClient& client,
+                                              std::uint64_t tag) {
   std::vector<PendingCommand>& commands = queued_.front().commands;
   const auto position = static_cast<std::ptrdiff_t>(batch_for_insertions_->insert(command.command));
   commands.insert(commands.begin() + position, outcomes_.begin(command, client, tag));
@@ -342,7 +343,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   // Keys with blocked clients may have received elements while the aborted script was paused.
   if (cancelled)
     world_.scheduler.defer(guard_.wrap([this] {
-      if (!is_running_ahead()) on_command_ran_();
+      if (!is_running_ahead()) on_command_ran_ahead_();
     }));
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
@@ -367,7 +368,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
     state_.tell_ahead();
     replying_batch_ = nullptr;
   }
-  set_parts(batch, raft::make_payload(std::move(in_log)));
+  split_into_entries(batch, raft::make_payload(std::move(in_log)));
   pump();
 }
 
@@ -391,7 +392,7 @@ void ProposalQueue::requeue_unexecuted(Proposal& batch, std::size_t executed) {
 
 // Tells the TenantTimeLimit which databases wait for the running script. On a follower all databases count,
 // because a follower must keep up with the whole log.
-void ProposalQueue::record_waiting() const {
+void ProposalQueue::report_waiting_databases() const {
   TenantTimeLimit& limit = scripts_.work->time_limit();
   if (!leads()) return limit.record_waiting(DatabaseSet::all());
   for (const Proposals* proposals : {&queued_, &proposed_}) {
@@ -408,7 +409,7 @@ void ProposalQueue::end_script() {
 // --- replies ---
 
 bool ProposalQueue::is_own(const BatchHead& head) {
-  replying_batch_ = find(head.origin);
+  replying_batch_ = find_proposal(head.origin);
   replies_taken_ = 0;
   return replying_batch_ != nullptr;
 }
@@ -434,7 +435,7 @@ void ProposalQueue::forget(const ReplicaClient& client) {
 
 // --- failures ---
 
-ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
+ProposalQueue::Proposal* ProposalQueue::find_proposal(std::uint64_t origin) {
   for (Proposal& proposal : proposed_) {
     if (proposal.origin == origin) return &proposal;
   }
@@ -459,7 +460,7 @@ ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
 // Ends a proposal that was not applied, or whose outcome is unknown.
 void ProposalQueue::fail(Proposal& proposal, CommandEnd end) {
   Proposal failed = remove(proposal);
-  if (!failed.is_batch()) return report(failed, /*is_applied=*/false);
+  if (!failed.is_batch()) return schedule_done_callback(failed, /*is_applied=*/false);
   if (failed.payload == nullptr) failed.payload = raft::make_payload(failed.writer.take());
   BatchReader reader(*failed.payload);
   for (PendingCommand& pending : failed.commands) {
@@ -471,7 +472,7 @@ void ProposalQueue::fail(Proposal& proposal, CommandEnd end) {
   }
 }
 
-void ProposalQueue::report(Proposal& entry, bool is_applied) {
+void ProposalQueue::schedule_done_callback(Proposal& entry, bool is_applied) {
   world_.scheduler.defer(guard_.wrap([done = std::move(entry.done), is_applied] { done(is_applied); }));
 }
 
@@ -497,10 +498,10 @@ void ProposalQueue::give_up_batches() {
 // A proposal that is in the log stays there, and its clients are told that the outcome is unknown. A proposal
 // that has not begun to enter the log is dropped.
 void ProposalQueue::end_overdue() {
-  if (state_.is_busy()) record_waiting();
-  if (was_held_up()) held_up_at_ = world_.clock.turn_time();
+  if (state_.is_busy()) report_waiting_databases();
+  if (was_delayed_by_work()) delayed_by_work_at_ = world_.clock.turn_time();
   const MonoTime since = world_.clock.turn_time() - deadline_;
-  if (held_up_at_ > since) return;
+  if (delayed_by_work_at_ > since) return;
   for (Proposals* proposals : {&proposed_, &queued_}) {
     for (auto next = proposals->begin(); next != proposals->end();) {
       Proposal& proposal = *next++;
@@ -520,7 +521,7 @@ void ProposalQueue::end_overdue() {
 }
 
 // Returns true if commands were delayed by work since the last call, as opposed to a missing majority.
-bool ProposalQueue::was_held_up() {
+bool ProposalQueue::was_delayed_by_work() {
   const auto busy_time = world_.clock.busy_time();
   const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
   return is_running_ahead() || has_backlog() ||
@@ -562,7 +563,7 @@ void ProposalQueue::retain_commands(Proposal& batch,
                                     const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
   if (&batch != open_batch_) bytes_ -= batch.writer.bytes();
   const std::string payload = batch.writer.take();
-  begin_writing(batch);
+  write_batch_head(batch);
   batch.first_deadline = INT64_MAX;
   BatchReader reader(payload);
   for (PendingCommand& pending : std::exchange(batch.commands, {})) {
@@ -587,7 +588,7 @@ bool ProposalQueue::has_batch() const {
 void ProposalQueue::report_waits(WaitReport& waits) const {
   if (queued_.empty() || is_running_ahead() || !leads()) return;
   waits.add(WaitName("proposal"), queued_.front().since, "{} cannot enter the log: {}",
-            queued_.front().is_batch() ? "commands" : "an entry", obstacle());
+            queued_.front().is_batch() ? "commands" : "an entry", why_front_waits());
 }
 
 }  // namespace ringhold

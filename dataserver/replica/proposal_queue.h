@@ -140,36 +140,36 @@ class ProposalQueue {
 
   const raft::Core* core() const { return driver_.core(); }
   Proposal& begin_batch(Proposals::iterator before);
-  void begin_writing(Proposal& batch);
+  void write_batch_head(Proposal& batch);
   void close_open_batch();
   void pump_at_turn_end();
   bool should_keep_gathering();
 
   // Returns what the first proposal in the queue is waiting for, or an empty string if it can proceed.
-  std::string_view obstacle() const;
+  std::string_view why_front_waits() const;
   bool must_run_ahead(const Proposal& batch) const;
   bool may_overlap() const;
-  void advance_front();
+  void advance_first_proposal();
   void seal(Proposal& batch);
-  void set_parts(Proposal& proposal, const raft::Payload& payload);
-  void propose_part();
-  void on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end);
+  void split_into_entries(Proposal& proposal, const raft::Payload& payload);
+  void propose_next_entry();
+  void on_entry_ended(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end);
   void record_commit(const Proposal& batch);
 
   void run_ahead(Proposal& batch);
   void after_command(RunningBatch& running, std::size_t position, std::string_view reply);
-  void insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
+  void insert_into_running_batch(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
   void on_ran_ahead(std::string in_log);
   // Tells the TenantTimeLimit which databases have commands that wait for the running script.
-  void record_waiting() const;
+  void report_waiting_databases() const;
   void requeue_unexecuted(Proposal& batch, std::size_t executed);
 
-  Proposal* find(std::uint64_t origin);
+  Proposal* find_proposal(std::uint64_t origin);
   // Removes the proposal from the queue, including its parts that have not been proposed yet.
   Proposal remove(Proposal& proposal);
   void fail(Proposal& proposal, CommandEnd end);
-  void report(Proposal& entry, bool is_applied);
-  bool was_held_up();
+  void schedule_done_callback(Proposal& entry, bool is_applied);
+  bool was_delayed_by_work();
   void drop_overdue_commands(Proposal& batch, MonoTime since);
   void recall_late_commands(UnixMs time);
   // Rewrites an unsealed batch without the commands for which `keeps` returns false. `keeps` must end each of
@@ -183,7 +183,7 @@ class ProposalQueue {
   CommandOutcomes& outcomes_;
   const ScriptMeans& scripts_;
   std::function<UnixMs()> next_log_time_;
-  std::function<void()> on_command_ran_;
+  std::function<void()> on_command_ran_ahead_;
   std::chrono::milliseconds deadline_;
 
   // The proposals that are not completely in the log. Only the first may be running, or be partly proposed.
@@ -221,9 +221,9 @@ class ProposalQueue {
 
   // The value of Clock::busy_time at the last call of end_overdue().
   std::chrono::microseconds busy_time_{0};
-  // When commands were last delayed by work (see was_held_up). Deadlines count from this time at the
+  // When commands were last delayed by work (see was_delayed_by_work). Deadlines count from this time at the
   // earliest.
-  MonoTime held_up_at_{};
+  MonoTime delayed_by_work_at_{};
   MonoTime backlog_until_{};
   Guard guard_;
 };

@@ -168,13 +168,13 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
-         (row.routing == Routing::kScatter && client().tenant != nullptr) || follows_forwarded(row) ||
+         (row.routing == Routing::kScatter && client().tenant != nullptr) || is_push_after_forwarded(row) ||
          ((row.routing == Routing::kSplit || is_push(row)) && placement_.ownership().count() < kSlotCount &&
           !client().database.is_whole() && !client().knows_cluster);
 }
 
 // Returns true if the command is a push, and earlier commands of its client are in flight to other shards.
-bool DataSession::follows_forwarded(const CommandRow& row) const {
+bool DataSession::is_push_after_forwarded(const CommandRow& row) const {
   return !cluster_.idle() && is_push(row) && !client().knows_cluster;
 }
 
@@ -194,7 +194,7 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   if (is_elsewhere && forwarder_.can_forward()) return forward(row, args);
   if (leads || may_answer_as_follower(row) || (own == nullptr && row.is_read_only())) {
     Call call = make_call(row, args, database);
-    return run_here(call);
+    return execute_locally(call);
   }
   if (own == nullptr) return cluster_.answer_no_leader();
   own_slots_in_pipeline_ = true;
@@ -213,14 +213,14 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
   // If this command has waited for a commit, each further command on several keys would wait for another one.
   // The forwarding pipeline avoids these waits.
-  const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || follows_forwarded(row)) &&
+  const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || is_push_after_forwarded(row)) &&
                                 submitted_count_ == 0 && !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
     forwarder_.reach_itself();
   } else if (dispatcher_.ignores_slots()) {
-    return run_here(call);
+    return execute_locally(call);
   }
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
     return replies().error(found.error().message);
@@ -238,7 +238,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
     forward_in_order(call);
   } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
                                   !goes_by_pipeline && (shard_.leads() || may_answer_as_follower(row)))) {
-    run_here(call);
+    execute_locally(call);
   } else if (redirects && (!is_owned || !shard_.leads()) &&
              !(shard_.leads() && placement_.ownership().is_awaited(first))) {
     // A leader whose slot is being handed over does not redirect, because no server serves the slot during
@@ -254,7 +254,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   }
 }
 
-void DataSession::run_here(Call& call) {
+void DataSession::execute_locally(Call& call) {
   // Only a command that arrives over a link can wait for a lock, so forward the command to this server.
   if (shard_.locks().is_active() && shard_.leads() && shard_.locks().blocks(call)) [[unlikely]]
     return forward_in_order(call);
@@ -310,7 +310,7 @@ void DataSession::forward_in_order(const Call& call) {
   if (cluster_.idle()) pipeline_version_ = placement_.topology().version();
   if (submitted_count_ > 0 && returned_commands_.empty()) replies().hold();
   returned_commands_.push_back({replies().defer(), std::string(encoded.view()), *call.stamp});
-  if (submitted_count_ == 0) forward_returned();
+  if (submitted_count_ == 0) forward_returned_commands();
 }
 
 namespace {
@@ -343,11 +343,11 @@ void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view tex
     if (returned_commands_.empty()) replies().hold();
     returned_commands_.push_back({tag, std::string(text), stamp});
   } else {
-    fail(tag, end, text);
+    reply_with_failure(tag, end, text);
   }
   if (submitted_count_ > 0) return;
   if (!returned_commands_.empty()) {
-    forward_returned();
+    forward_returned_commands();
     replies().release();
   }
   has_lost_rights_ = false;
@@ -356,7 +356,7 @@ void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view tex
 
 // Forwards the commands in `returned_commands_`. The replica may have returned them in any order, so they are first
 // sorted into the order in which the client sent them.
-void DataSession::forward_returned() {
+void DataSession::forward_returned_commands() {
   std::vector<ReturnedCommand> moved = std::exchange(returned_commands_, {});
   std::sort(moved.begin(), moved.end(),
             [](const ReturnedCommand& a, const ReturnedCommand& b) { return a.ticket < b.ticket; });
@@ -374,12 +374,12 @@ void DataSession::forward_returned() {
     } else if (own != nullptr) {
       cluster_.submit_to_shard(row, args, one.stamp, own->name, one.ticket);
     } else {
-      fail(one.ticket, CommandEnd::kMoved, {});
+      reply_with_failure(one.ticket, CommandEnd::kMoved, {});
     }
   }
 }
 
-void DataSession::fail(Ticket ticket, CommandEnd end, std::string_view text) {
+void DataSession::reply_with_failure(Ticket ticket, CommandEnd end, std::string_view text) {
   replies().complete_with(ticket, [&](ReplyWriter& writer) { writer.error(why_not_done(end, text)); });
 }
 

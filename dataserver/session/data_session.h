@@ -74,18 +74,18 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
             {},
             client().id | kWithoutNoloop};
   }
-  void run_here(Call& call);
+  void execute_locally(Call& call);
   void run_script(const Call& call);
   bool may_answer_as_follower(const CommandRow& row) const;
   bool nothing_to_overtake();
   bool may_be_forwarded(const CommandRow& row);
-  bool follows_forwarded(const CommandRow& row) const;
+  bool is_push_after_forwarded(const CommandRow& row) const;
   void forward(const CommandRow& row, Args args);
   // Forwards a command as soon as the replica has answered all earlier commands of this client.
   void forward_in_order(const Call& call);
-  void forward_returned();
+  void forward_returned_commands();
   void redirect(Slot slot);
-  void fail(Ticket ticket, CommandEnd end, std::string_view text);
+  void reply_with_failure(Ticket ticket, CommandEnd end, std::string_view text);
 
   LocalShard& shard_;
   const Placement& placement_ = shard_.placement();

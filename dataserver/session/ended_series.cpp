@@ -8,7 +8,7 @@
 namespace ringhold {
 
 std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_series) {
-  if (command.number >= next_cleanup_at_) forget_old(command.number);
+  if (command.number >= next_cleanup_at_) forget_old_series(command.number);
   auto found = ended_.find({command.client, command.series});
   if (found != ended_.end() && found->second.first < command.number && !broken("late-series-goes-on")) {
     found->second.last = std::max(found->second.last, command.number);
@@ -24,7 +24,7 @@ std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_
 
 // A sender has at most `in_flight_max` commands in flight on one link. If an entry's last command is older
 // than that, the sender has received its reply, and has switched to a new `series` number.
-void EndedSeries::forget_old(std::uint64_t number) {
+void EndedSeries::forget_old_series(std::uint64_t number) {
   const std::uint64_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;
   std::erase_if(ended_, [&](const auto& one) { return one.second.last + in_flight_max < number; });
   next_cleanup_at_ = number + in_flight_max;

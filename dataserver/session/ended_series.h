@@ -37,11 +37,11 @@ class EndedSeries {
     std::uint64_t last = 0;
   };
 
-  void forget_old(std::uint64_t number);
+  void forget_old_series(std::uint64_t number);
 
   // Keyed by Command::client and Command::series.
   std::map<std::pair<std::uint64_t, std::uint32_t>, ReturnedRange> ended_;
-  // The request number at which forget_old() is next called.
+  // The request number at which forget_old_series() is next called.
   std::uint64_t next_cleanup_at_ = 0;
 };
 

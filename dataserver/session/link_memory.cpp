@@ -30,7 +30,7 @@ LinkMemory::LinkMemory(const World& world)
       memory_(world.network.memory()),
       held_memory_(memory_, [this](std::uint64_t link,
                                    std::uint64_t request) { links_.at(link)->hooks_.evict(request); }),
-      resume_timer_(world.scheduler.make_timer([this] { resume_waiting(); })) {}
+      resume_timer_(world.scheduler.make_timer([this] { resume_paused_links(); })) {}
 
 void LinkMemory::report_waits(WaitReport& waits) const {
   if (!paused_links_.empty())
@@ -51,14 +51,14 @@ bool LinkMemory::has_room_for_replies() {
 
 // Resumes the links in the order in which they were paused. Otherwise the link that has just sent its reply
 // would take the free memory again.
-void LinkMemory::resume_waiting() {
+void LinkMemory::resume_paused_links() {
   for (std::size_t left = paused_links_.size(); left > 0 && !paused_links_.empty() && has_room_for_replies();
        --left) {
     Link& link = *links_.at(paused_links_.front());
     paused_links_.pop_front();
     waiting_since_ = world_.clock.turn_time();
-    link.is_waiting_ = false;
-    link.is_next_in_line_ = true;
+    link.is_paused_ = false;
+    link.may_pass_paused_links_ = true;
     link.hooks_.resume();
   }
   if (!paused_links_.empty()) resume_timer_->start(limits::kMemoryRetryPause);
@@ -90,12 +90,12 @@ void LinkMemory::Link::forget() {
 }
 
 bool LinkMemory::Link::pause_if_needed() {
-  if (is_waiting_) return true;
-  const bool is_next = std::exchange(is_next_in_line_, false) || link_memory_.paused_links_.empty();
+  if (is_paused_) return true;
+  const bool is_next = std::exchange(may_pass_paused_links_, false) || link_memory_.paused_links_.empty();
   if (is_next && link_memory_.has_room_for_replies()) return false;
   if (link_memory_.paused_links_.empty()) link_memory_.waiting_since_ = link_memory_.world_.clock.turn_time();
   link_memory_.paused_links_.push_back(id_);
-  is_waiting_ = true;
+  is_paused_ = true;
   if (!link_memory_.resume_timer_->active()) link_memory_.resume_timer_->start(limits::kMemoryRetryPause);
   return true;
 }
@@ -103,7 +103,7 @@ bool LinkMemory::Link::pause_if_needed() {
 // If a frame with a script's text is skipped, the command that calls the script later gets NOSCRIPT.
 std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
   if (gate_.admits(stream_, missing)) {
-    if (gate_.is_receiving()) watch_progress();
+    if (gate_.is_receiving()) start_stall_timer();
     return 0;
   }
   constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + 20 * kVarintBytesMax;
@@ -122,7 +122,7 @@ std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
 void LinkMemory::Link::on_backlog() {
   link_memory_.backlogged_links_.insert(id_);
   stream_.count_memory();
-  watch_progress();
+  start_stall_timer();
 }
 
 std::string_view LinkMemory::Link::reply_or_memory_error(std::string_view reply, bool has_changed_nothing,
@@ -135,7 +135,7 @@ std::string_view LinkMemory::Link::reply_or_memory_error(std::string_view reply,
     if (has_changed_nothing || !has_spare) return reply_too_large(has_changed_nothing);
   }
   link_memory_.backlogged_links_.insert(id_);
-  watch_progress();
+  start_stall_timer();
   return reply;
 }
 
@@ -148,7 +148,7 @@ bool LinkMemory::Link::send(const EventMessage& event) {
   const bool is_small = head.size() + event.text.size() < limits::kCountedStepBytes;
   const bool is_sent =
       stream_.unsent() <= (is_small ? limit : limits::link_share(limit)) && stream_.send_shared(pieces);
-  if (stream_.unsent() > limits::kOutputHighBytes) watch_progress();
+  if (stream_.unsent() > limits::kOutputHighBytes) start_stall_timer();
   if (is_sent || event.requests.empty()) return is_sent;
   // Defer the eviction, because the ChannelRegistry is iterating over its subscriptions.
   if (subscriptions_to_end_.empty())
@@ -158,7 +158,7 @@ bool LinkMemory::Link::send(const EventMessage& event) {
   return true;
 }
 
-void LinkMemory::Link::watch_progress() {
+void LinkMemory::Link::start_stall_timer() {
   if (stall_timer_->active()) return;
   watched_at_ = link_memory_.world_.clock.listening_time();
   input_generation_ = stream_.input().generation();
@@ -176,11 +176,11 @@ void LinkMemory::Link::close_if_stalled() {
       gate_.is_receiving() && FrameParser().next(input.view()) != FrameParser::Status::kFrame;
   if (unsent <= limits::kOutputHighBytes && !lacks_rest) return;
   const bool has_moved = unsent < unsent_bytes_ || input.generation() != input_generation_ ||
-                         (lacks_rest && (is_waiting_ || input.size() != input_bytes_));
+                         (lacks_rest && (is_paused_ || input.size() != input_bytes_));
   const bool has_listened =
       link_memory_.world_.clock.listening_time() - watched_at_ >= limits::kStalledLinkTime / 2;
   if (has_moved || !has_listened || link_memory_.memory_.common_bytes() <= link_memory_.memory_.limit() / 4)
-    return watch_progress();
+    return start_stall_timer();
   log::warn("{}: closing the link: it has made no progress for {} s, and --buffer-memory is short",
             stream_.peer().address.text(), limits::kStalledLinkTime.count());
   stream_.abort();

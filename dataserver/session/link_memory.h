@@ -37,7 +37,7 @@ class LinkMemory {
 
  private:
   bool has_room_for_replies();
-  void resume_waiting();
+  void resume_paused_links();
 
   World world_;
   BufferMemory& memory_;
@@ -108,7 +108,7 @@ class LinkMemory::Link {
   friend class LinkMemory;
 
   bool pause_if_needed();
-  void watch_progress();
+  void start_stall_timer();
   void close_if_stalled();
 
   LinkMemory& link_memory_;
@@ -124,8 +124,8 @@ class LinkMemory::Link {
   std::size_t input_generation_ = 0;
   std::size_t input_bytes_ = 0;
   std::size_t unsent_bytes_ = 0;
-  bool is_waiting_ = false;
-  bool is_next_in_line_ = false;
+  bool is_paused_ = false;
+  bool may_pass_paused_links_ = false;
   Guard guard_;
 };
 

@@ -77,13 +77,14 @@ void OpenRequests::await_locks(const CommandMessage& message, const Call& call, 
 }
 
 bool OpenRequests::await_time(const CommandMessage& message, const Call& call, MonoTime until) {
-  if (until <= world_.clock.turn_time() && (messages_ == nullptr || messages_->empty())) return false;
-  if (messages_ == nullptr)
-    messages_ = std::make_unique<HeldMessages>(world_, [this](Handle due) { resume(due); });
+  if (until <= world_.clock.turn_time() && (delayed_publishes_ == nullptr || delayed_publishes_->empty()))
+    return false;
+  if (delayed_publishes_ == nullptr)
+    delayed_publishes_ = std::make_unique<HeldMessages>(world_, [this](Handle due) { resume(due); });
   const Handle handle = add(message, call, Stage::kAwaitsTime);
   const std::size_t bytes = keep_copy(handle, message, call).bytes();
-  if (world_.network.memory().is_tight() || !memory_.hold(message, bytes)) messages_->expire();
-  messages_->add({handle, bytes, until});
+  if (world_.network.memory().is_tight() || !memory_.hold(message, bytes)) delayed_publishes_->expire();
+  delayed_publishes_->add({handle, bytes, until});
   return true;
 }
 
@@ -94,7 +95,7 @@ bool OpenRequests::is_followed_by_wait(const OpenRequest& request) const {
   });
 }
 
-OpenRequest OpenRequests::take(Handle handle) {
+OpenRequest OpenRequests::remove_request(Handle handle) {
   constexpr std::size_t kKeptEntries = 1024;
   OpenRequest request = std::move(table_[handle]);
   table_[handle].stage = Stage::kFree;
@@ -124,7 +125,7 @@ void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
   OpenRequest& request = table_[found->second];
   request.is_evicted = request.is_evicted || is_evicted;
   if (request.stage == Stage::kHeld) return holders_.of(*request.row).cancel(session_, number);
-  if (request.stage == Stage::kAwaitsTime) return messages_->expire();
+  if (request.stage == Stage::kAwaitsTime) return delayed_publishes_->expire();
   // A write may be a retry, whose outcome only the log knows. So the write is resumed, and the log refuses it
   // unless it was executed before.
   if (!request.row->has(kBlocking)) return locks_.expire(request.copy->ticket);
@@ -144,9 +145,9 @@ void OpenRequests::cancel_dropped(const Ownership& ownership) {
 void OpenRequests::clear() {
   for (HeldRequests* holder : {&holders_.blocked, &holders_.channels, &holders_.acks})
     holder->forget(session_);
-  messages_.reset();
+  delayed_publishes_.reset();
   for (Handle handle = 0; handle < table_.size(); ++handle) {
-    if (table_[handle].stage != Stage::kFree) take(handle);
+    if (table_[handle].stage != Stage::kFree) remove_request(handle);
   }
 }
 

@@ -85,9 +85,9 @@ class OpenRequests {
   bool owes_replies() const { return owed_replies_ > 0; }
 
   void set_late_status(Handle handle, ReplyStatus status) { table_[handle].late_status = status; }
-  void resume(Handle handle, bool is_late = false) { session_.on_resumed(take(handle), is_late); }
+  void resume(Handle handle, bool is_late = false) { session_.on_resumed(remove_request(handle), is_late); }
   void finish(Handle handle, ReplyStatus status, std::string_view reply) {
-    session_.on_finished(take(handle), status, reply);
+    session_.on_finished(remove_request(handle), status, reply);
   }
   // Finishes the held request with this number. Does nothing if no such request is held.
   void finish_held(std::uint64_t number, ReplyStatus status, std::string_view reply);
@@ -104,7 +104,7 @@ class OpenRequests {
 
   Handle add(const CommandMessage& message, const Call& call, Stage stage);
   OpenRequest::Copy& keep_copy(Handle handle, const CommandMessage& message, const Call& call);
-  OpenRequest take(Handle handle);
+  OpenRequest remove_request(Handle handle);
 
   const World& world_;
   LockGate& locks_;
@@ -116,7 +116,7 @@ class OpenRequests {
   // Maps the number of each request that can be cancelled to its handle.
   std::map<std::uint64_t, Handle> cancellable_;
   std::size_t owed_replies_ = 0;
-  std::unique_ptr<HeldMessages> messages_;  // Null until a PUBLISH has to wait.
+  std::unique_ptr<HeldMessages> delayed_publishes_;  // Null until a PUBLISH has to wait.
 };
 
 }  // namespace ringhold

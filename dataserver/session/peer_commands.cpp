@@ -33,9 +33,10 @@ ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
 
 }  // namespace
 
-[[gnu::always_inline]] inline Call PeerSession::call_of(const CommandMessage& message, const CommandRow* row,
-                                                        std::span<const std::string_view> args,
-                                                        const Stamp& stamp) const {
+[[gnu::always_inline]] inline Call PeerSession::make_call(const CommandMessage& message,
+                                                          const CommandRow* row,
+                                                          std::span<const std::string_view> args,
+                                                          const Stamp& stamp) const {
   return {.row = row,
           .args = args,
           .database = message.database,
@@ -63,7 +64,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
   Stamp stamp = stamp_of(message);
   if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
-  Call call = call_of(message, row, command.args, stamp);
+  Call call = make_call(message, row, command.args, stamp);
   if (!check_routing(message, call)) return;
   // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): check_routing() refuses a command without a row
   if ((row->has(kAcrossShards) || shard_.locks().is_active()) && divert_for_transactions(message, call))
@@ -133,7 +134,7 @@ bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& c
   if (is_atomic(*call.row)) {
     const KnownCommand inner = parts_.coordinator.as_local_transaction(call);
     if (inner.row == nullptr) {
-      begin_atomic(message, call);
+      begin_cross_shard_transaction(message, call);
       return true;
     }
     call = {inner.row, inner.args, call.database, call.resp, call.stamp, call.sender};
@@ -146,7 +147,7 @@ bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& c
   return true;
 }
 
-void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
+void PeerSession::begin_cross_shard_transaction(const CommandMessage& message, Call& call) {
   if (call.database.is_whole()) return write_error(message, "ERR malformed transaction");
   const Verdict verdict = dispatcher_.admit(call, origin_of(message));
   if (verdict.action == Action::kRefuse) return write_error(message, verdict.error);
@@ -172,7 +173,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
 void PeerSession::answer(std::uint64_t request, const Call& call) {
   ReplyWriter reply(replies_.begin(request), call.resp);
   execute(call, reply);
-  record_answer(call, replies_.written());
+  record_command_stats(call, replies_.written());
   process_.stats.record_output(replies_.end());
 }
 
@@ -188,11 +189,12 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
   if (reply.empty()) return false;
   if (!broken("idle-write-not-logged")) refused_writes_.add(*call.stamp, reply, &call);
   write_reply(message.request, ReplyStatus::kDone, reply);
-  record_answer(call, reply);
+  record_command_stats(call, reply);
   return true;
 }
 
-[[gnu::always_inline]] inline void PeerSession::record_answer(const Call& call, std::string_view reply) {
+[[gnu::always_inline]] inline void PeerSession::record_command_stats(const Call& call,
+                                                                     std::string_view reply) {
   const std::int64_t usec = command_timer_.end(call.row->id);
   process_.stats.record_reply(call.row->id, reply);
   if (process_.slowlog.is_slow(usec)) {
@@ -284,7 +286,8 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
                          const Stamp& /*stamp*/) {
   const CommandRow& row = *requests_[handle].row;
   if (end != CommandEnd::kDone) return requests_.finish(handle, status_of(requests_[handle], end), {});
-  if (row.routing == Routing::kScatter && row.is_read_only() && !has_keys_of(requests_[handle].version))
+  if (row.routing == Routing::kScatter && row.is_read_only() &&
+      !has_exactly_slots_of(requests_[handle].version))
     return requests_.finish(handle, ReplyStatus::kNotOwner, {});
   // A SCAN went through the log only to follow its client's writes. That reply lacks the data that a proxy
   // needs for merging, so execute the command again here.
@@ -311,7 +314,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
       static_cast<std::uint64_t>((world_.clock.turn_time() - request.since) / std::chrono::milliseconds(1));
   const std::vector<std::string_view> args = sink_arguments(message.arguments);
   const Stamp stamp = stamp_of(message);
-  Call call = call_of(message, request.row, args, stamp);
+  Call call = make_call(message, request.row, args, stamp);
   if (request.stage == OpenRequest::Stage::kAwaitsTime) {
     if (!shard_.is_open_to(message.tenant, message.database)) {
       write_error(message, kOtherTenant);
@@ -321,7 +324,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
     return stream_.flush();
   }
   if (request.stage == OpenRequest::Stage::kAwaitsLocks &&
-      send_back_with_series(message, /*is_late=*/false)) {
+      send_back_if_series_ended(message, /*is_late=*/false)) {
     stream_.flush();
     if (is_finishing_) close_if_done();
     return;
@@ -330,7 +333,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   command_timer_.begin();
   if (request.stage == OpenRequest::Stage::kRunning) {
     answer(message.request, call);
-  } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
+  } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves_keys(message, call)) {
     write_reply(message.request, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
   } else if (is_late && !request.copy->is_announced && shard_.locks().is_locked(call) &&
              may_block_while_locked(call)) {

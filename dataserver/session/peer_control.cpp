@@ -61,13 +61,13 @@ PeerControl::PeerControl(const DataServerOptions& options, LocalShard& shard, Du
 void PeerControl::remove(const PeerConnection& peer) {
   peers_.erase(peer.client.id);
   if (process_.events != nullptr) process_.events->remove(peer);
-  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_size_limit();
 }
 
 // Limits replies to the size that the peer with the least memory accepts. A popped element exists only in its
 // reply, so the reply must be deliverable. When a blocking command or a transaction across shards is
 // executed, it is not known which peer will deliver the reply.
-void PeerControl::update_reply_bound() {
+void PeerControl::update_reply_size_limit() {
   std::uint64_t least = 0;
   for (const auto& [id, peer] : peers_) {
     const std::uint64_t own = peer->reply_bytes_max;
@@ -79,7 +79,7 @@ void PeerControl::update_reply_bound() {
 // --- from peers ---
 
 template <typename Message>
-bool PeerControl::read(PeerConnection& peer, const Frame& frame) {
+bool PeerControl::decode_and_handle(PeerConnection& peer, const Frame& frame) {
   Message message;
   if (!read_message(frame.body, message)) return false;
   on_message(peer, message);
@@ -88,26 +88,26 @@ bool PeerControl::read(PeerConnection& peer, const Frame& frame) {
 
 bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
   const auto type = static_cast<PeerMessage>(frame.type);
-  if (!peer.has_greeted) return type == PeerMessage::kHello && read<HelloMessage>(peer, frame);
+  if (!peer.has_greeted) return type == PeerMessage::kHello && decode_and_handle<HelloMessage>(peer, frame);
   switch (type) {
     case PeerMessage::kPing:
-      return read<PingMessage>(peer, frame);
+      return decode_and_handle<PingMessage>(peer, frame);
     case PeerMessage::kTopology:
-      return read<TopologyMessage>(peer, frame);
+      return decode_and_handle<TopologyMessage>(peer, frame);
     case PeerMessage::kEdit:
-      return read<EditMessage>(peer, frame);
+      return decode_and_handle<EditMessage>(peer, frame);
     case PeerMessage::kJoin:
-      return read<JoinMessage>(peer, frame);
+      return decode_and_handle<JoinMessage>(peer, frame);
     case PeerMessage::kInvite:
-      return read<InviteMessage>(peer, frame);
+      return decode_and_handle<InviteMessage>(peer, frame);
     case PeerMessage::kScript:
-      return read<ScriptMessage>(peer, frame);
+      return decode_and_handle<ScriptMessage>(peer, frame);
     case PeerMessage::kTransfer:
-      return read<TransferMessage>(peer, frame);
+      return decode_and_handle<TransferMessage>(peer, frame);
     case PeerMessage::kDrain:
-      return read<DrainMessage>(peer, frame);
+      return decode_and_handle<DrainMessage>(peer, frame);
     case PeerMessage::kLeaderZones:
-      return read<LeaderZonesMessage>(peer, frame);
+      return decode_and_handle<LeaderZonesMessage>(peer, frame);
     case PeerMessage::kEvents: {
       EventsMessage events;
       return read_message(frame.body, events) &&
@@ -139,7 +139,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   peer.level = hello.level;
   peer.client.name = hello.name;
   peer.reply_bytes_max = hello.reply_bytes_max;
-  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_size_limit();
   // Abort older connections of the same link, so that they do not execute commands that they have buffered.
   for (const auto& [id, other] : peers_) {
     if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())

@@ -84,7 +84,7 @@ class PeerControl final : public ShardObserver {
 
  private:
   template <typename Message>
-  bool read(PeerConnection& peer, const Frame& frame);
+  bool decode_and_handle(PeerConnection& peer, const Frame& frame);
   void on_message(PeerConnection& peer, const HelloMessage& hello);
   void on_message(PeerConnection& peer, const PingMessage& ping);
   void on_message(PeerConnection& peer, const TopologyMessage& topology);
@@ -95,7 +95,7 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const TransferMessage& transfer);
   void on_message(PeerConnection& peer, const DrainMessage& drain);
   void on_message(PeerConnection& peer, const LeaderZonesMessage& message);
-  void update_reply_bound();
+  void update_reply_size_limit();
   SiteFigures site_stats(ReleaseLevel peer_level, bool with_disk) const;
   // Calls `write` for each open peer that has completed the handshake, and flushes the peer's stream.
   template <typename Write>

@@ -34,7 +34,8 @@ bool PeerSession::check_routing(const CommandMessage& message, Call& call) {
   // client.
   if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
   const bool ends_series = message.may_end_series && message.deadline < shard_.log_time();
-  if ((ends_series || !ended_series_.empty()) && send_back_with_series(message, ends_series)) return false;
+  if ((ends_series || !ended_series_.empty()) && send_back_if_series_ended(message, ends_series))
+    return false;
   // A stamped command may have been executed before, so only the log can decide whether it is too late.
   if (!message.may_end_series && (call.stamp->session == 0 || message.term == 0) &&
       is_overdue(message.deadline))
@@ -61,7 +62,7 @@ bool PeerSession::check_routing(const CommandMessage& message, Call& call) {
 
 // If this command or an earlier command of its client has missed its deadline (see EndedSeries), sends the
 // command back and returns true.
-bool PeerSession::send_back_with_series(const CommandMessage& message, bool is_late) {
+bool PeerSession::send_back_if_series_ended(const CommandMessage& message, bool is_late) {
   const EndedSeries::Command command{message.client, message.series, message.request};
   const std::optional<ReplyStatus> status = ended_series_.check(command, is_late);
   if (status) write_reply(message.request, *status);
@@ -144,15 +145,15 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   const Ownership& ownership = placement_.ownership();
   const Slot home{static_cast<std::uint16_t>(first_slot(message.database))};
   if (is_of_one_shard(row, message.database) && !ownership.owns(home)) return false;
-  const bool is_covered = has_keys_of(message.version) || broken("scan-over-two-topologies");
+  const bool is_covered = has_exactly_slots_of(message.version) || broken("scan-over-two-topologies");
   return is_covered && !(changes_migrating_state(row) && parts_.backpressure.awaits_hand_over());
 }
 
 // Returns true if this server still serves the keys of a command that has waited. Slots that are closed to
 // new commands for a hand-over count as served until the log entry that freezes them is applied, because that
 // entry waits for commands accepted earlier.
-bool PeerSession::still_serves(const CommandMessage& message, const Call& call) {
-  if (call.row->routing == Routing::kScatter) return has_keys_of(message.version);
+bool PeerSession::still_serves_keys(const CommandMessage& message, const Call& call) {
+  if (call.row->routing == Routing::kScatter) return has_exactly_slots_of(message.version);
   const std::optional<Fence>& fence = shard_.state().moves().fence();
   return std::ranges::all_of(call.keys, [&](std::uint32_t at) {
     const Slot slot = slot_of(call.args[at], call.database);
@@ -164,7 +165,7 @@ bool PeerSession::still_serves(const CommandMessage& message, const Call& call) 
 
 // Returns true if the store holds exactly the slots that topology `version` assigns to this shard. A log
 // entry drops or adopts keys shortly before its topology comes into use.
-bool PeerSession::has_keys_of(TopologyVersion version) {
+bool PeerSession::has_exactly_slots_of(TopologyVersion version) {
   const TopologyPtr& applied = shard_.state().moves().topology();
   return version.is_none() || (placement_.ownership().covers(version) &&
                                (applied == nullptr || applied->version <= placement_.topology().version()));

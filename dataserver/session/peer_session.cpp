@@ -74,7 +74,7 @@ void PeerSession::handle_received() {
     if (commands_.window().empty()) {
       stream_.resume_reading();
       if (stream_.input().empty()) break;
-      if (peer_.has_greeted) read_commands();
+      if (peer_.has_greeted) decode_next_commands();
     }
     if (!(commands_.window().empty() ? handle_next_frame() : handle_next_command(commands_.window().front())))
       break;
@@ -82,7 +82,7 @@ void PeerSession::handle_received() {
 }
 
 // Decodes the next commands, and prefetches their keys together.
-void PeerSession::read_commands() {
+void PeerSession::decode_next_commands() {
   static_assert(CommandReader::kWindowMax <= kKeysAhead);
   commands_.read(stream_.input().view());
   if (commands_.window().size() < 2) return shard_.store().read_ahead({});
@@ -97,14 +97,14 @@ bool PeerSession::handle_next_command(const PeerCommand& command) {
   const CommandRow* row = command.args.empty() ? nullptr : find_command_row(command.args);
   if (row != nullptr && must_wait(*row, command.message.database)) {
     stream_.pause_reading();
-    report_waiting();
+    send_pongs_during_script();
     return false;
   }
   if (command.is_in_run) replies_.allow_sharing();
   process_.stats.record_input(command.bytes);
   handle_command(command, row);
   commands_.pop();
-  consume(command.bytes);
+  consume_input(command.bytes);
   return true;
 }
 
@@ -124,11 +124,11 @@ bool PeerSession::handle_next_frame() {
   process_.stats.record_input(bytes);
   if (!handle(parser_.frame()))
     return refuse(fmt::format("unexpected message of type {}", parser_.frame().type));
-  consume(bytes);
+  consume_input(bytes);
   return true;
 }
 
-void PeerSession::consume(std::size_t bytes) {
+void PeerSession::consume_input(std::size_t bytes) {
   consumed_bytes_ += bytes;
   if (peer_.is_closing) return;
   const std::size_t capacity = stream_.input().capacity();
@@ -146,13 +146,13 @@ LargeBytes PeerSession::take(std::string_view bytes) {
 
 // While a command waits, all later commands and frames of the link wait, too, which keeps them in order.
 bool PeerSession::must_wait(const CommandRow& row, Database database) {
-  if (parts_.backpressure.is_possible() && parts_.backpressure.must_wait(row, database)) return true;
+  if (parts_.backpressure.may_pause_commands() && parts_.backpressure.must_wait(row, database)) return true;
   return row.is_read_only() && !read_gate_.open(shard_, command_timer_.read_at(), consumed_bytes_,
                                                 consumed_bytes_ + stream_.input().size());
 }
 
 // Pings may be queued behind a command that waits for a script, so send pongs without being asked.
-void PeerSession::report_waiting() {
+void PeerSession::send_pongs_during_script() {
   if (!shard_.work().is_busy()) return;
   parts_.control.write_pong(peer_);
   if (busy_timer_ == nullptr) busy_timer_ = world_.scheduler.make_timer([this] { resume(); });

@@ -73,14 +73,14 @@ class PeerSession final : private StreamHandler,
   bool on_outdated() override;
   LargeBytes take(std::string_view bytes) override;
   void handle_received();
-  void read_commands();
+  void decode_next_commands();
   // These two functions handle the first command or frame of the input. They return false if the session
   // cannot continue now.
   bool handle_next_command(const PeerCommand& command);
   bool handle_next_frame();
-  void consume(std::size_t bytes);
+  void consume_input(std::size_t bytes);
   bool must_wait(const CommandRow& row, Database database);
-  void report_waiting();
+  void send_pongs_during_script();
   // Returns false if the frame is malformed or unexpected.
   bool handle(const Frame& frame);
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
@@ -93,19 +93,19 @@ class PeerSession final : private StreamHandler,
 
   // --- peer_routing.cpp ---
   bool check_routing(const CommandMessage& message, Call& call);
-  bool send_back_with_series(const CommandMessage& message, bool is_late);
+  bool send_back_if_series_ended(const CommandMessage& message, bool is_late);
   bool recall(std::uint64_t handle, bool is_late) override;
   bool is_overdue(UnixMs deadline);
   bool has_outdated_users(TopologyVersion version);
   bool is_own_shard(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
-  bool still_serves(const CommandMessage& message, const Call& call);
-  bool has_keys_of(TopologyVersion version);
+  bool still_serves_keys(const CommandMessage& message, const Call& call);
+  bool has_exactly_slots_of(TopologyVersion version);
 
   // --- peer_commands.cpp ---
-  Call call_of(const CommandMessage& message, const CommandRow* row, std::span<const std::string_view> args,
-               const Stamp& stamp) const;
+  Call make_call(const CommandMessage& message, const CommandRow* row, std::span<const std::string_view> args,
+                 const Stamp& stamp) const;
   Origin origin_of(const CommandMessage& message) const {
     return {message.tenant, message.tracking, message.client, peer_.client.id, peer_.client.address};
   }
@@ -118,12 +118,12 @@ class PeerSession final : private StreamHandler,
   // command ATOMIC, it is replaced by the wrapped command.
   bool divert_for_transactions(const CommandMessage& message, Call& call);
   bool dispatch_put_back(const CommandMessage& message, const Call& call);
-  void begin_atomic(const CommandMessage& message, Call& call);
+  void begin_cross_shard_transaction(const CommandMessage& message, Call& call);
   void answer(std::uint64_t request, const Call& call);
   // Answers a write without the log if the write changes nothing. Returns false if it must still be
   // submitted.
   bool answer_if_unchanged(const CommandMessage& message, const Call& call);
-  void record_answer(const Call& call, std::string_view reply);
+  void record_command_stats(const Call& call, std::string_view reply);
   void execute(const Call& call, ReplyWriter& reply);
   void publish(std::uint64_t request, const Call& call);
   void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});

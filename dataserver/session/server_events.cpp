@@ -105,7 +105,7 @@ void ServerEvents::record_backup(std::string_view argument, std::uint64_t client
 void ServerEvents::tick() {
   if (shard_.serving_term() == 0) return;
   if (shard_.is_durable()) record_leadership();
-  record_jobs();
+  record_job_events();
 }
 
 void ServerEvents::record_leadership() {
@@ -123,7 +123,7 @@ void ServerEvents::record_leadership() {
 
 // Records the events of restores and imports. Every shard and every later leader records identical events,
 // because their id and time come from the restore or import itself.
-void ServerEvents::record_jobs() {
+void ServerEvents::record_job_events() {
   std::map<std::uint64_t, std::string_view> before = std::exchange(job_states_, {});
   for (const LoadJob& job : shard_.state().loader().jobs()) {
     const auto [state, severity] = state_of_job(job);

@@ -48,7 +48,7 @@ class ServerEvents final : public EventSink {
   void record_script_flush(const CommandRow& row, Database database, std::uint64_t client);
   void record_backup(std::string_view argument, std::uint64_t client);
   void record_leadership();
-  void record_jobs();
+  void record_job_events();
 
   World world_;
   LocalShard& shard_;

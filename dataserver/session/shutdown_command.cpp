@@ -41,7 +41,7 @@ void ShutdownCommand::answer_all(const Result<void>& outcome) {
 }
 
 void ShutdownCommand::stop(bool discards) {
-  discards_ = discards_ || discards;
+  skips_save_ = skips_save_ || discards;
   if (discards && backups_ != nullptr) backups_->close();
   answer_all({});
   stop_();

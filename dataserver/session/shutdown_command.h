@@ -23,7 +23,7 @@ class ShutdownCommand {
   // Executes one SHUTDOWN, and calls `done` with its outcome. Can be used as a ShutdownHandler.
   void execute(const ShutdownOptions& options, const ShutdownDone& done);
   // Returns true if the server is stopping without a save, and so need not wait for an endless script.
-  bool discards() const { return discards_; }
+  bool discards() const { return skips_save_; }
 
  private:
   void on_saved(const Result<void>& outcome);
@@ -37,7 +37,7 @@ class ShutdownCommand {
   std::vector<ShutdownDone> waiting_commands_;
   // True if one of the waiting commands has the option FORCE.
   bool is_forced_ = false;
-  bool discards_ = false;
+  bool skips_save_ = false;
   // Guards the callback of the running save. It is replaced when no command waits for that save any more.
   Guard save_guard_;
 };

@@ -43,7 +43,7 @@ constexpr const char* kStopsWithoutSaving = "the server is stopping without a sa
 }  // namespace
 
 Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
-  if (const Result<void> locked = lock(); !locked) return locked.error();
+  if (const Result<void> locked = lock_backup_file(); !locked) return locked.error();
   std::optional<BackupHeader> backup;
   if (world_.disk.file_exists(options_.backup_file)) {
     Result<BackupHeader> read = read_file();
@@ -56,7 +56,7 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
     return replayed.error();
   BackupJob::Options options;
   options.path = options_.backup_file;
-  options.about = [this] { return header_of_file(); };
+  options.about = [this] { return make_file_header(); };
   options.on_point = [this](BackupHeader& header) {
     journal_.on_backup_point(header);
     saved_load_commands_ = shard_.state().load_commands();
@@ -96,7 +96,7 @@ Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
 
 // Locks the backup file, because two servers with the same file would overwrite each other's data. If the
 // lock cannot be created at all, the server starts anyway.
-Result<void> CacheBackups::lock() {
+Result<void> CacheBackups::lock_backup_file() {
   const std::string& path = options_.backup_file;
   const std::string lock_path = world_.disk.follow_links(path) + ".lock";
   Result<LockAttempt> attempt = world_.disk.lock_file(lock_path);
@@ -233,7 +233,7 @@ void CacheBackups::close() {
   job_->cancel(Error{kStopsWithoutSaving});
 }
 
-BackupHeader CacheBackups::header_of_file() {
+BackupHeader CacheBackups::make_file_header() {
   SlotMoves& moves = shard_.state().moves();
   if (moves.hidden_bytes() > limits::kArrivingBytesInBackupMax) moves.give_up_incomplete();
   std::string name = options_.name;

@@ -60,12 +60,12 @@ class CacheBackups final : public ShardBackups {
   void report_waits(WaitReport& waits) const;
 
  private:
-  Result<void> lock();
+  Result<void> lock_backup_file();
   Result<BackupHeader> read_file();
   Result<void> replay_journal(const BackupHeader* backup);
   // Unlike an archive's copy, the backup file also holds the keys that are arriving from other shards, and it
   // names the shard to which the keys belong (see CacheIdentity).
-  BackupHeader header_of_file();
+  BackupHeader make_file_header();
   // Returns true if a backup should start before the interval has passed, either to save the keys of a slot
   // migration or a restore, or to replace a journal that is too large or has failed.
   bool is_due_early() const;

@@ -34,7 +34,7 @@ bool CacheIdentity::is_continued_by(const Topology& next) const {
   return topology_ != nullptr && (topology_->cluster == next.cluster || next.find_shard(shard_) != nullptr);
 }
 
-std::optional<NamedKey> CacheIdentity::key_in(const SlotSet& units) const {
+std::optional<NamedKey> CacheIdentity::any_key_in(const SlotSet& units) const {
   Store& store = state_.store();
   std::optional<NamedKey> key;
   for_each_unit(store.size() == 0 ? SlotSet() : units, [&](std::uint32_t unit) {
@@ -56,7 +56,7 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
                  ~first->units_of(own != nullptr ? own : listed_in(*first));
   lost |= units_of(TenantTable::of_users(first->users).cleared_since(state_.store().tenants()));
   if (is_continued_by(*first)) lost &= ~topology_->units_of(topology_->find_shard(shard_));
-  const std::optional<NamedKey> stray = key_in(lost);
+  const std::optional<NamedKey> stray = any_key_in(lost);
   if (!stray || broken("founding-ignores-keys")) return first;
   // So far only the proxy's servers.json lists this server, and the proxy holds that edit back.
   if (first->find_shard_at(placement_.self()) == nullptr) return TopologyPtr();
@@ -70,17 +70,17 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
 
 // Returns true if the cache should remain the shard `own`. Precondition: `next` lists this server for a
 // different shard, or does not list it.
-bool CacheIdentity::stays_with(const Shard& own, const Topology& next) const {
+bool CacheIdentity::should_remain_shard(const Shard& own, const Topology& next) const {
   if (broken("cache-is-its-address")) return false;
   const bool is_named_so = !options_.backup_file.empty() && options_.name == own.name;
   return listed_in(next) == nullptr || is_named_so || state_.moves().has_arrivals() ||
-         key_in(next.units_of(&own)).has_value();
+         any_key_in(next.units_of(&own)).has_value();
 }
 
 void CacheIdentity::follow(const TopologyPtr& next) {
   const Shard* own = next->find_shard(shard_);
   const Shard* listed = listed_in(*next);
-  if (own != nullptr && (own == listed || stays_with(*own, *next))) return apply(next, shard_);
+  if (own != nullptr && (own == listed || should_remain_shard(*own, *next))) return apply(next, shard_);
   // The keys of a shard that has left the cluster are stale. Delete them, even if the new shard has the same
   // slots.
   if (listed == nullptr || (is_continued_by(*next) && !shard_.is_none())) apply(next, {});

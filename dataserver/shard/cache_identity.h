@@ -48,8 +48,8 @@ class CacheIdentity {
   // contains the same shard.
   bool is_continued_by(const Topology& next) const;
   // Returns any key in these slots and unsharded databases, or nullopt if they are empty.
-  std::optional<NamedKey> key_in(const SlotSet& units) const;
-  bool stays_with(const Shard& own, const Topology& next) const;
+  std::optional<NamedKey> any_key_in(const SlotSet& units) const;
+  bool should_remain_shard(const Shard& own, const Topology& next) const;
 
   const DataServerOptions& options_;
   ShardState& state_;

@@ -266,12 +266,12 @@ bool DurableShard::awaits_slots() const {
 }
 
 // A follower does not evict keys, and forwards commands that add data.
-bool DurableShard::is_overdrawn() const {
+bool DurableShard::must_wait_for_eviction() const {
   return memory_.is_overdrawn() && (replica_ == nullptr || replica_->leads());
 }
 
 bool DurableShard::stalls(const CommandRow& row, Database database) {
-  if (is_overdrawn() && row.has(kDenyOom)) return true;
+  if (must_wait_for_eviction() && row.has(kDenyOom)) return true;
   if (replica_ == nullptr) return false;
   if (row.is_write() && ((formation_.holds_writes() && leads()) || replica_->must_wait())) return true;
   // A new tenant's subscription waits, too, so that it is not notified of writes by the database's previous
@@ -282,12 +282,12 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
 }
 
 bool DurableShard::may_stall() {
-  return is_overdrawn() || awaits_slots() || formation_.holds_writes() ||
+  return must_wait_for_eviction() || awaits_slots() || formation_.holds_writes() ||
          (replica_ != nullptr && (replica_->is_loaded() || replica_->coming_level() > log_level()));
 }
 
 std::string_view DurableShard::why_stalled() {
-  if (is_overdrawn()) return "keys are being evicted";
+  if (must_wait_for_eviction()) return "keys are being evicted";
   if (!leads()) return {};
   if (awaits_slots()) return "the log does not say yet which slots this shard serves";
   if (formation_.holds_writes()) return "the shard is new, and too few of its replicas can vote";
@@ -296,7 +296,7 @@ std::string_view DurableShard::why_stalled() {
 }
 
 bool DurableShard::has_caught_up() {
-  return !is_overdrawn() && !awaits_slots() && !placement_.is_handing_over() &&
+  return !must_wait_for_eviction() && !awaits_slots() && !placement_.is_handing_over() &&
          (replica_ == nullptr || !replica_->is_loaded());
 }
 

@@ -97,7 +97,7 @@ class DurableShard final : public LocalShard {
   const raft::Core* core() const { return replica_ != nullptr ? replica_->core() : nullptr; }
   // Returns true if this server is the leader, but does not know yet which slots it serves.
   bool awaits_slots() const;
-  bool is_overdrawn() const;
+  bool must_wait_for_eviction() const;
   void update_formation();
 
   Id128 replica_id_;

@@ -112,7 +112,7 @@ void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
   release_soon();
 }
 
-// Only disables the waiter. Its map entry is erased later, because release() may be iterating over the queue.
+// Only disables the waiter. Its map entry is erased later, because release_ready_waiters() may be iterating over the queue.
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
   waiters_.at(ticket).go = nullptr;
@@ -142,7 +142,7 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
 bool LockGate::is_stuck(Slot slot) const {
   const std::optional<UnixMs> since = locks_.locked_since(slot);
   return since && *since < shard_.log_time() - (deadline_ + overload_grace()).count() &&
-         !is_in_long_work(slot);
+         !is_locked_by_long_transaction(slot);
 }
 
 bool LockGate::needs_stuck_slot(const Waiter& waiter) const {
@@ -153,10 +153,11 @@ bool LockGate::needs_stuck_slot(const Waiter& waiter) const {
 }
 
 void LockGate::release_soon() {
-  if (!std::exchange(is_release_scheduled_, true)) world_.scheduler.defer(guard_.wrap([this] { release(); }));
+  if (!std::exchange(is_release_scheduled_, true))
+    world_.scheduler.defer(guard_.wrap([this] { release_ready_waiters(); }));
 }
 
-void LockGate::release() {
+void LockGate::release_ready_waiters() {
   is_release_scheduled_ = false;
   awaits_script_ = shard_.work().is_busy();
   if (awaits_script_) return;
@@ -183,7 +184,7 @@ void LockGate::release() {
     if (const Waiter waiter = extract_waiter(ticket); waiter.go) waiter.go(!is_free);
     awaits_script_ = shard_.work().is_busy();
   }
-  if (on_clear_ && is_clear()) std::exchange(on_clear_, nullptr)();
+  if (on_ready_for_hand_over_ && is_ready_for_hand_over()) std::exchange(on_ready_for_hand_over_, nullptr)();
 }
 
 // --- long work ---
@@ -206,7 +207,7 @@ std::chrono::milliseconds LockGate::overload_grace() const {
   return deadline_ * (is_overloaded ? limits::kOverloadDeadlines : 0);
 }
 
-bool LockGate::is_in_long_work(Slot slot) const {
+bool LockGate::is_locked_by_long_transaction(Slot slot) const {
   return std::ranges::any_of(long_work_started_at_, [this, slot](const auto& one) {
     const auto held = locks_.locks().find(one.first);
     return held != locks_.locks().end() && std::ranges::binary_search(held->second->claim.slots, slot);
@@ -217,7 +218,7 @@ void LockGate::extend_waits() {
   for (auto& [ticket, waiter] : waiters_) {
     if (!waiter.may_wait_longer()) continue;
     if (waiter.is_for_all ||
-        std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_in_long_work(slot); }))
+        std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_locked_by_long_transaction(slot); }))
       waiter.until = std::max(waiter.until, world_.clock.turn_time() + deadline_ / 2);
   }
 }
@@ -244,7 +245,7 @@ void LockGate::record_unknown_outcome() {
 
 // --- hand-overs ---
 
-bool LockGate::is_clear() const {
+bool LockGate::is_ready_for_hand_over() const {
   const SlotSet& closed = shard_.placement().closed();
   if (closed.none() || !shard_.leads() || broken("fence-passes-lock")) return true;
   const auto meets = [&closed](const std::map<Slot, std::size_t>& counts) {
@@ -257,7 +258,7 @@ bool LockGate::is_clear() const {
 }
 
 void LockGate::when_clear(std::function<void()> done) {
-  is_clear() ? done() : void(on_clear_ = std::move(done));
+  is_ready_for_hand_over() ? done() : void(on_ready_for_hand_over_ = std::move(done));
 }
 
 SlotSet LockGate::stuck_slots() const {

@@ -149,15 +149,15 @@ class LockGate final : public ShardObserver {
   };
 
   void release_if_needed() {
-    if (!waiters_.empty() || on_clear_) release_soon();
+    if (!waiters_.empty() || on_ready_for_hand_over_) release_soon();
   }
-  void release();
+  void release_ready_waiters();
   bool needs_closed_slot(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
   bool needs_stuck_slot(const Waiter& waiter) const;
-  bool is_in_long_work(Slot slot) const;
+  bool is_locked_by_long_transaction(Slot slot) const;
   void extend_waits();
-  bool is_clear() const;
+  bool is_ready_for_hand_over() const;
   Waiter extract_waiter(Ticket ticket);
 
   World world_;
@@ -186,7 +186,7 @@ class LockGate final : public ShardObserver {
   MonoTime long_work_until_{};
   // The shard counts as overloaded until this time, measured by Clock::listening_time.
   MonoTime overloaded_until_{};
-  std::function<void()> on_clear_;
+  std::function<void()> on_ready_for_hand_over_;
   bool is_release_scheduled_ = false;
   // True if releasing the waiters was put off because a script is running.
   bool awaits_script_ = false;

@@ -31,7 +31,7 @@ MemoryLimit::MemoryLimit(const DataServerOptions& options, Store& store, ShardCl
       configured_bytes_(options.max_memory),
       bytes_max_(options.max_memory),
       eviction_(options.eviction),
-      evicts_by_log_(options.is_durable()) {
+      evicts_through_log_(options.is_durable()) {
   set_eviction(eviction_);
 }
 
@@ -67,7 +67,7 @@ void MemoryLimit::sample() {
   const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
   bytes_max_ = std::clamp(fitting, least, configured_bytes_);
   if (resident > resident_max) temporary_limit_bytes_ = std::min(temporary_limit_bytes_, fitting);
-  if (resident <= resident_max || std::exchange(is_lowering_logged_, true)) return;
+  if (resident <= resident_max || std::exchange(has_logged_cgroup_warning_, true)) return;
   log::warn(
       "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
       "--max-memory",
@@ -85,7 +85,7 @@ bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Dat
   MemoryBound quota = quota_of(store_, database);
   if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling(store_)) return false;
   if (quota.bytes_max == 0 || quota.used(store_) <= quota.bytes_max) return true;
-  if (!quota.evictable || evicts_by_log_) return quota.evictable.has_value();
+  if (!quota.evictable || evicts_through_log_) return quota.evictable.has_value();
   store_.evictor().evict_slice(clock_.turn_time(), quota.bytes_max,
                                std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice,
                                *quota.evictable);
@@ -97,7 +97,7 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   if (database.is_for_tenants() && !make_room_in_quota(args, database)) return false;
   if (bytes_max_ == 0) return true;
   if (is_full()) return false;
-  if (evicts_by_log_ || !can_evict()) return true;
+  if (evicts_through_log_ || !can_evict()) return true;
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
   store_.evictor().evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice,
@@ -108,8 +108,8 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
 
 // Commands that Redis allows on a full server are allowed up to a ceiling above the limit, so that clients
 // can still remove data.
-bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args,
-                                     Database database) {
+bool MemoryLimit::has_room_under_limits(const CommandRow& row, std::span<const std::string_view> args,
+                                        Database database) {
   const MemoryBound memory{bytes_max(), {}};
   if (args.size() > limits::kFewElements &&
       args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling(store_)))

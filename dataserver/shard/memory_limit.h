@@ -47,7 +47,7 @@ class MemoryLimit {
   // refused.
   bool has_room(const CommandRow& row, std::span<const std::string_view> args, Database database) {
     const bool is_small_read = row.is_read_only() && args.size() <= limits::kFewElements;
-    return !may_bound(database) || is_small_read || has_room_in_bounds(row, args, database);
+    return !may_bound(database) || is_small_read || has_room_under_limits(row, args, database);
   }
   // Like has_room(), but for a command that is known to add data.
   bool make_room(std::span<const std::string_view> args, Database database);
@@ -69,7 +69,8 @@ class MemoryLimit {
  private:
   std::uint64_t unevictable_bytes(const DatabaseFigures& keys) const;
   bool is_far_above_limit() const;
-  bool has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args, Database database);
+  bool has_room_under_limits(const CommandRow& row, std::span<const std::string_view> args,
+                             Database database);
   bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 
   const DataServerOptions& options_;
@@ -80,9 +81,9 @@ class MemoryLimit {
   std::uint64_t bytes_max_;
   // The temporary limit that bytes_max() describes. It is 0 once the target has been reached.
   std::uint64_t temporary_limit_bytes_ = 0;
-  bool is_lowering_logged_ = false;
+  bool has_logged_cgroup_warning_ = false;
   EvictionPolicy eviction_;
-  const bool evicts_by_log_;
+  const bool evicts_through_log_;
 };
 
 }  // namespace ringhold

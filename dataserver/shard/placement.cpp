@@ -17,7 +17,7 @@ Placement::Placement(const DataServerOptions& options, const SlotMoves& moves,
 
 void Placement::close_slots(const SlotSet& slots) {
   if (std::exchange(closed_slots_, slots) == slots) return;
-  is_any_closed_ = slots.any();
+  has_closed_slots_ = slots.any();
   update_ownership();
 }
 

@@ -41,10 +41,10 @@ class Placement {
   // Returns true if this server serves all keys of the call. owned_since() also requires that the server has
   // served them ever since topology `version`.
   bool owns(const Call& call) const {
-    return all_slots(call, [this](Slot slot) { return ownership_.owns(slot); });
+    return holds_for_all_slots(call, [this](Slot slot) { return ownership_.owns(slot); });
   }
   bool owned_since(const Call& call, const TopologyVersion& version) const {
-    return all_slots(call, [&](Slot slot) { return ownership_.owns_since(slot, version); });
+    return holds_for_all_slots(call, [&](Slot slot) { return ownership_.owns_since(slot, version); });
   }
 
   // Returns the slots that accept no more commands, because the log entry that freezes them for their
@@ -52,7 +52,7 @@ class Placement {
   const SlotSet& closed() const { return closed_slots_; }
   void close_slots(const SlotSet& slots);
   // Returns true while slots are being handed over. A write on all keys must wait then.
-  bool is_handing_over() const { return is_any_closed_ || moves_.fence(); }
+  bool is_handing_over() const { return has_closed_slots_ || moves_.fence(); }
   // Returns false after a durable server has started, until the server knows that its slots were not given to
   // other shards while it was down, or until limits::kNewsPatience has passed. Commands on keys wait
   // meanwhile.
@@ -81,7 +81,7 @@ class Placement {
 
  private:
   template <typename Predicate>
-  static bool all_slots(const Call& call, Predicate holds) {
+  static bool holds_for_all_slots(const Call& call, Predicate holds) {
     if (call.slot) return holds(*call.slot);
     return std::all_of(call.keys.begin(), call.keys.end(),
                        [&](std::uint32_t at) { return holds(slot_of(call.args[at], call.database)); });
@@ -98,7 +98,7 @@ class Placement {
   // True if the server served all slots before it received a topology that has not been logged yet.
   bool was_standalone_ = false;
   bool is_confirmed_;
-  bool is_any_closed_ = false;
+  bool has_closed_slots_ = false;
   SlotSet closed_slots_;
   Ownership ownership_;
 };

@@ -21,7 +21,7 @@ UnixMs ShardClock::log_time_at(MonoTime now) {
   return broken("wrong-time-kept") ? latest_time_ = std::max(latest_time_, time) : time;
 }
 
-UnixMs ShardClock::wall_minus_withheld() {
+UnixMs ShardClock::wall_time_without_jump() {
   using std::chrono::milliseconds;
   // The cache stepped back by less than the clock did, because its time ran slower while it waited.
   constexpr auto kMargin =
@@ -54,8 +54,8 @@ std::chrono::milliseconds ShardClock::ahead() const {
 
 void ShardClock::check_skew() {
   turn_time();
-  const bool is_ahead = ahead() > limits::kClockSkewMax / (is_ahead_ ? 2 : 1);
-  if (std::exchange(is_ahead_, is_ahead) == is_ahead) return;
+  const bool is_ahead = ahead() > limits::kClockSkewMax / (is_ahead_of_clocks_ ? 2 : 1);
+  if (std::exchange(is_ahead_of_clocks_, is_ahead) == is_ahead) return;
   if (!is_ahead) return log::info("the time by which keys expire agrees with the clock again");
   const auto hours = std::chrono::duration_cast<std::chrono::hours>(ahead() * kLogClockLosesPart);
   log::warn(

@@ -25,7 +25,7 @@ class ShardClock {
   UnixMs at(MonoTime now) {
     if (is_durable_) return log_time_at(now);
     // A cache uses the wall clock, except while the wall clock is behind a time that was already returned.
-    const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_minus_withheld();
+    const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_time_without_jump();
     return latest_time_ = wall >= latest_time_ ? wall : log_clock_.read(latest_time_, {wall, wall}, now);
   }
   UnixMs turn_time() { return at(clock_.turn_time()); }
@@ -50,7 +50,7 @@ class ShardClock {
 
  private:
   UnixMs log_time_at(MonoTime now);
-  UnixMs wall_minus_withheld();
+  UnixMs wall_time_without_jump();
 
   Clock& clock_;
   const LongWork& work_;
@@ -64,7 +64,7 @@ class ShardClock {
   UnixMs withheld_ms_ = 0;
   // When `latest_time_` was read. Maintained only while `set_back_ms_` is not 0.
   MonoTime read_at_{};
-  bool is_ahead_ = false;
+  bool is_ahead_of_clocks_ = false;
 };
 
 }  // namespace ringhold
