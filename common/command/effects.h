@@ -24,6 +24,7 @@ struct Growth {
   // True if the memory that the command needs, temporarily or permanently, depends on the values of its keys.
   // Examples are SORT and COPY.
   bool is_costly = false;
+  // The memory that the command may add beyond what the size of its arguments implies.
   std::uint64_t extra_bytes = 0;
 
   bool is_none() const { return !adds && !is_costly; }
@@ -41,12 +42,14 @@ struct Effects {
   bool only_reads = false;
   bool needs_room = false;            // True if the command is refused once --max-memory is reached.
   std::uint16_t first_key_flags = 0;  // The KeyFlag bits that say how the command uses its first key.
+  // The KeyFlag bits that say how the command uses each of its other keys.
   std::uint16_t other_key_flags = 0;
   Growth growth;
   // The number of elements that the command may add to its first key, or 0 if the arguments do not give the
   // number.
   std::size_t pushed = 0;
 
+  // Returns the KeyFlag bits of the key with this index among the command's keys.
   std::uint16_t flags_of_key(std::size_t number) const {
     return number == 0 ? first_key_flags : other_key_flags;
   }
@@ -73,8 +76,8 @@ inline bool stores_nothing(const CommandRow& row, std::span<const std::string_vi
 void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view> args,
                          const std::function<void(std::string_view key, std::size_t count)>& visit);
 
-// These two functions are used as CommandRow::effects by commands that need no parser. The first is for
-// commands like LPUSH and ZADD, and the second is for RENAME.
+// These two functions refine the effects of commands that need no parser (see CommandRow::effects). The first
+// is for commands like LPUSH and ZADD, and the second is for RENAME.
 void effects_of_push(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void effects_of_rename(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 

@@ -48,6 +48,8 @@ class Envelope {
   bool ok() const { return ok_; }
 
  private:
+  // How the inner commands are stored: as a single command, as commands that each follow their number of
+  // arguments, or as encoded writes.
   enum class Layout : std::uint8_t { kOne, kCounted, kEncoded };
 
   // Consumes a count, and then returns the next count * `factor` arguments.

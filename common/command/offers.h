@@ -45,6 +45,7 @@ inline constexpr std::string_view kKeyIsLeftOut = "left-out";
 // Like kKeyIsOffered, but also says that no cross-shard transaction involved this shard during the wait.
 inline constexpr std::string_view kKeyIsOfferedWithoutLocks = "offered-without-locks";
 
+// The error for a malformed OFFER or TAKE_TURN command.
 inline constexpr std::string_view kMalformedTurn = "ERR malformed turn of a waiting command";
 
 // Returns true for an internal OFFER command that waits on several keys of one shard (OfferMode::kShard). A

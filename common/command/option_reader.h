@@ -34,6 +34,7 @@ class OptionReader {
   OptionReader(std::span<const std::string_view> words, ReleaseLevel level, ParsedOptions& parsed)
       : words_(words), level_(level), parsed_(parsed) {}
 
+  // Returns the number of words that have not been consumed yet.
   std::size_t left() const { return words_.size(); }
   bool has_more() const { return !words_.empty() && parsed_.error.empty(); }
   // Consumes and returns the next `count` words. Precondition: at least `count` words are left.

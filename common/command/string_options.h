@@ -24,6 +24,7 @@ struct ExpireArgument {
 // Says how SET and DELEX compare a key's value with the argument of IFEQ, IFNE, IFDEQ or IFDNE.
 struct Comparison {
   bool wants_equal = true;
+  // True if the argument is a digest of the value, and not the value itself.
   bool by_digest = false;
   bool operator==(const Comparison&) const = default;
   // Returns true for IFEQ, which needs a lower release level than the other comparisons.
@@ -37,6 +38,7 @@ struct StringOptions {
   std::optional<Comparison> comparison;
   // The value or digest that follows IFEQ, IFNE, IFDEQ or IFDNE.
   std::string_view compared;
+  // True if GET was given, so that the reply is the old value.
   bool get = false;
   bool keep_deadline = false;
   bool persist = false;
@@ -52,10 +54,14 @@ std::optional<StringOptions> parse_getex_options(std::span<const std::string_vie
 
 // The options of INCREX. The numbers are kept as text, because `is_float` decides how they are parsed.
 struct IncrementOptions {
+  // The amount to add.
   std::optional<std::string_view> by;
   bool is_float = false;
+  // The lower bound of the result.
   std::optional<std::string_view> lowest;
+  // The upper bound of the result.
   std::optional<std::string_view> highest;
+  // True if SATURATE was given, so that a result beyond a bound is clamped to that bound.
   bool saturates = false;
   std::optional<ExpireArgument> expire;
   bool persist = false;

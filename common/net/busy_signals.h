@@ -29,6 +29,7 @@ class BusySignals {
   struct Line {
     TlsSession* session = nullptr;
     int socket = -1;
+    // The busy signal, before it is encrypted.
     std::string message;
     // True if a busy signal may be sent now. This requires that the TLS session works, that the kernel has
     // accepted all encrypted output, and that this output ended with a complete message.
@@ -53,6 +54,8 @@ class BusySignals {
   void run();
   // Sends the signals if they are due. Returns the time to wait before the next check.
   std::chrono::microseconds send_if_due();
+  // Returns true if the loop's thread has used no CPU time for a while. The thread is then stuck instead of
+  // busy, so no signal is sent.
   bool is_loop_blocked(MonoTime now);
   static void send(Line& line);
 
@@ -66,7 +69,8 @@ class BusySignals {
   bool is_stopping_ = false;
   std::unordered_set<Line*> lines_;
 
-  // Only the signalling thread uses the following fields.
+  // Only the signalling thread uses this field and the next. It is the CPU time of the loop's thread at the
+  // last check.
   std::chrono::nanoseconds cpu_time_{0};
   MonoTime cpu_advanced_at_;  // The time at which cpu_time_ was last seen to grow.
 };

@@ -55,6 +55,7 @@ class OutputChain {
 
  private:
   struct Piece {
+    // The bytes of this stream alone, which are sent before `text`.
     ByteBuffer own;
     std::string_view unsent;  // The unsent part of `text`.
     SharedText text;

@@ -46,6 +46,7 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   std::size_t limit() const { return limit_; }
   std::size_t message_bytes_max() const { return limits::message_bytes_max(limit_); }
   std::size_t used() const { return total_bytes_ + replication_bytes_; }
+  // Returns the memory of Use::kCommon: the links that carry commands, and shared tables.
   std::size_t common_bytes() const { return common_bytes_; }
   // Returns true if more than half of the limit is in use.
   bool is_tight() const { return total_bytes_ > limit_ / 2; }
@@ -68,8 +69,8 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   void end_frame(std::size_t bytes) { arriving_frame_bytes_ -= bytes; }
 
  private:
-  // Reserves `bytes` if they fit under the ceiling. `holding` is the caller's total afterwards. The more a
-  // caller holds, the more it must leave free for others.
+  // Reserves `bytes` if they fit under the ceiling. `holding` is the caller's total afterwards. A caller that
+  // holds more memory must leave more free for other connections.
   bool try_reserve(std::size_t bytes, std::size_t holding);
   // `change` is unsigned, so a decrease is passed as a wrapped-around value.
   void add(Use use, std::size_t change);
@@ -92,6 +93,7 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   std::mutex accounts_mutex_;
   std::unordered_set<Account*> accounts_;
   std::recursive_mutex texts_mutex_;  // This mutex is recursive, because freeing a text locks it too.
+  // The texts that share() has created, by a hash of their contents.
   std::unordered_map<std::size_t, std::weak_ptr<const std::string>> shared_texts_;
 };
 
@@ -112,6 +114,7 @@ class BufferMemory::Account {
   }
   // Returns true if the connection may allocate `bytes` more, and reserves them.
   bool reserve(std::size_t bytes);
+  // Returns true if the connection has been chosen to be closed for lack of memory.
   bool is_chosen() const { return is_chosen_; }
   // Returns the client's own memory plus the shared texts that are queued for it, or 0 for a link.
   std::size_t weight() const { return weight_; }
@@ -124,9 +127,12 @@ class BufferMemory::Account {
 
   BufferMemory* memory_;  // Null after close().
   const Clock& clock_;
+  // Called when the connection has been chosen to be closed for lack of memory.
   const std::function<void()> on_chosen_;
   Use use_ = Use::kClient;
+  // True if no memory is counted or reserved for the connection, which lets count() skip small sizes.
   bool is_empty_ = true;
+  // The size of the connection's own buffers, rounded down to a multiple of limits::kCountedStepBytes.
   std::size_t counted_bytes_ = 0;
   std::size_t reserved_bytes_ = 0;
   std::size_t expected_bytes_ =
@@ -134,7 +140,9 @@ class BufferMemory::Account {
   // For a client, its own memory plus the shared texts queued for it. Otherwise 0.
   std::atomic<std::size_t> weight_{0};
   std::atomic<MonoTime> holding_since_{};  // The time since which weight_ has been above 0.
+  // True if the shared texts that are queued for the connection are larger than its own buffers.
   std::atomic<bool> is_mostly_shared_{false};
+  // True if the connection has been chosen to be closed for lack of memory.
   std::atomic<bool> is_chosen_{false};
 };
 

@@ -62,14 +62,18 @@ class SnapshotThrottle {
   World world_;
   // The moving average of the duration of log writes, without the writes that overlapped snapshot I/O.
   std::chrono::microseconds log_write_time_{0};
+  // The log counts as idle from this time on, unless it is written again.
   MonoTime log_idle_at_;
+  // The current size of one disk operation on a snapshot while the log is in use.
   std::size_t slice_bytes_;
   MonoTime slice_began_;         // When the last disk operation for saving a snapshot began.
   MonoTime slice_ended_;         // When the last disk operation for saving or sending a snapshot ended.
   std::uint64_t log_bytes_ = 0;  // The number of bytes written to the log since saving the snapshot began.
   // The number of bytes of the snapshot that have been written, plus those read back.
   std::uint64_t saved_bytes_ = 0;
+  // The length of the pause after a disk operation, as a multiple of the operation's duration.
   double pause_factor_;
+  // The sum of the pauses that were put off because each was too short for a timer.
   std::chrono::microseconds pause_owed_{0};
   std::unique_ptr<Timer> pause_timer_;
   Guard guard_;

@@ -63,6 +63,7 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
 
 class LocalStream final : public Stream {
  public:
+  // The listener to which a new stream connects.
   struct Target {
     AcceptHandler* handler;
     Guard::Watch listener;  // Expires when the listener stops accepting.
@@ -92,15 +93,20 @@ class LocalStream final : public Stream {
   friend class LocalStreamHub;
   enum class State { kConnecting, kOpen, kClosing, kClosed };
 
+  // Copies this end's output into the other end's input, and calls the other end's handler.
   void deliver();
   bool accepts_input() const;
   void on_received(std::size_t bytes);
   void flush_other_end();
   void trim_buffers(std::size_t sent_bytes);
+  // Records whether the output is above limits::kOutputHighBytes, so that the handler is told when it has
+  // drained.
   void record_high_output();
   void on_other_end_gone();
   void finish_at_timeout(const char* why);
+  // Closes this end now. The handler is told `why` in a later callback.
   void finish(const char* why);
+  // Removes the stream from its hub, and disconnects it from the other end.
   void detach();
 
   std::shared_ptr<LocalStreamHub> hub_;
@@ -110,10 +116,14 @@ class LocalStream final : public Stream {
   State state_ = State::kConnecting;
   BufferMemory::Account account_;
   std::unique_ptr<Timer> close_timer_;
+  // The message that tells the peer that this server is alive but busy. See Stream::set_busy_signal.
   std::string busy_signal_;
   std::size_t received_bytes_ = 0;  // The number of bytes received since the buffers were last trimmed.
   bool is_delivery_scheduled_ = false;
+  // True while the stream's owner has paused reading.
   bool is_paused_ = false;
+  // True if the output has exceeded limits::kOutputHighBytes, and the handler still needs its on_drained()
+  // call.
   bool was_output_high_ = false;
   Guard guard_;
 };

@@ -10,6 +10,7 @@ namespace ringhold {
 
 struct LongWait {
   std::string name;
+  // How long the operation has been waiting.
   std::chrono::milliseconds waited{0};
   std::string reason;
   bool operator==(const LongWait&) const = default;

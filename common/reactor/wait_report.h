@@ -56,6 +56,7 @@ class WaitReport {
   std::vector<LongWait> take();
 
  private:
+  // A wait that add_ongoing() has reported in consecutive ticks.
   struct OngoingWait {
     std::string_view name;
     std::uint64_t instance = 0;
@@ -65,6 +66,7 @@ class WaitReport {
 
   void add_long_wait(WaitName name, MonoTime since, std::string reason);
   MonoTime first_reported_at(WaitName name, std::uint64_t instance);
+  // Reports the time for which the event loop itself was busy since the last tick.
   void add_busy_time();
 
   const Clock& clock_;

@@ -50,12 +50,15 @@ class ClientAccess {
   bool has_role_for(const CommandRow& row) const {
     return client_.role >= row.role || client_.tenant != nullptr;
   }
+  // Returns the reason why the user's rules or tenant forbid the command, or an empty Denial.
   acl::Denial check(const CommandRow& row, Args args, Database database) const;
+  // Returns true if the command needs the cluster's users, and this process has not received them yet.
   bool lacks_users_for(const CommandRow& row, Args args) const;
 
   const SessionEnvironment& environment_;
   ClientState& client_;
   ReplyStream& replies_;
+  // True until the process has received the cluster's users for the first time.
   bool awaits_users_;
   bool has_wait_timed_out_ = false;
   // Ends the wait for the first set of users. Null until a command has had to wait.

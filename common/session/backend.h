@@ -21,8 +21,8 @@ class SubscriptionHandler {
  public:
   virtual ~SubscriptionHandler() = default;
   // Called once after subscribing. If `error` is empty, the client receives all later messages. Otherwise
-  // `error` is a complete error reply. It is called again after unsubscribing, without an error, when all
-  // reachable shards have dropped the subscription.
+  // `error` is a complete error reply. After unsubscribing, the function is called once more, without an
+  // error, as soon as all reachable shards have dropped the subscription.
   virtual void on_subscription_changed(std::uint64_t id, std::string_view error) = 0;
   virtual void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
   // Called at the start and at the end of a period in which messages may be missed.
@@ -55,6 +55,7 @@ class Upstream {
   virtual void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void close_feed(std::uint64_t id, ChannelKind kind) = 0;
+  // Returns the table of the keys that clients with CLIENT TRACKING have read.
   virtual TrackedKeys& tracked_keys() = 0;
   // Returns an upper bound on the memory needed to subscribe to these names, or to open feeds for them.
   virtual std::size_t bytes_to_subscribe(ChannelKind /*kind*/, Args /*names*/) const { return 0; }
@@ -62,6 +63,8 @@ class Upstream {
   virtual std::size_t subscribed_bytes() const { return 0; }
 };
 
+// The proxy or data server behind a session, which executes the commands that the session cannot answer
+// itself.
 class SessionBackend {
  public:
   virtual ~SessionBackend() = default;
@@ -85,6 +88,7 @@ class SessionBackend {
   virtual std::size_t request_copies() const { return 2; }
   // Returns the time that is used for TIME, for expiring keys, and for the deadlines of stamps.
   virtual UnixMs key_time() = 0;
+  // Returns the object that manages the client's blocked command and subscriptions at the shards.
   virtual Upstream& upstream() = 0;
 };
 

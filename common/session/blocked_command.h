@@ -18,6 +18,7 @@ class BlockedCommand final : private ReplyFilter {
   BlockedCommand(Scheduler& scheduler, ClientState& client, ReplyStream& replies, SessionBackend& backend)
       : scheduler_(scheduler), client_(client), replies_(replies), backend_(backend) {}
 
+  // Returns true while the client's blocking command has not been answered.
   bool is_active() const { return is_active_; }
   // Executes a command with the flag kBlocking. `is_finishing` is true if the session is ending (see
   // finish()).
@@ -28,6 +29,7 @@ class BlockedCommand final : private ReplyFilter {
   // Returns the awaited keys for CLIENT LIST, percent-encoded and separated by commas. A list that is too
   // long is truncated, and ends with "+".
   std::string keys_text() const;
+  // Adds the keys that the command waits for to `names`.
   void add_names(ClientNames& names) const;
   // Implements CLIENT UNBLOCK. Unless an element has arrived, the command is answered now with nil or an
   // error.
@@ -60,11 +62,16 @@ class BlockedCommand final : private ReplyFilter {
   bool holds_back(std::string_view reply) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
   void start_timeout(std::chrono::milliseconds delay);
+  // Stops waiting, and lets the command be answered now.
   void end();
   bool pops_elements() const;
   // Returns true for BLMOVE and BRPOPLPUSH, which keep their element in a second list.
   bool moves_element() const;
+  // Records that a reply with popped elements enters the output, so that its loss can be reported if the
+  // connection closes.
   void record_unsent_pop(std::string_view reply);
+  // Returns the elements in `reply` to their key, because the client has left. Returns false if there are
+  // none.
   bool put_back(std::string_view reply);
   void release_held_reply();
 
@@ -74,6 +81,7 @@ class BlockedCommand final : private ReplyFilter {
   SessionBackend& backend_;
   const CommandRow* row_ = nullptr;  // The command as the client sent it.
   std::vector<std::string> args_;
+  // Identifies the command's deferred reply.
   Ticket ticket_{};
   // A reply with popped elements, which is held until the earlier replies have been sent.
   std::string held_reply_;
@@ -86,7 +94,9 @@ class BlockedCommand final : private ReplyFilter {
   std::chrono::milliseconds timeout_{0};          // 0 means no timeout.
   bool has_client_left_ = false;                  // True once the client is known to have left.
   bool is_active_ = false;
+  // True if the session is ending, so that the connection is closed instead of answering nil.
   bool is_finishing_ = false;
+  // True after CLIENT UNBLOCK … ERROR, which replaces nil with an error.
   bool unblocks_with_error_ = false;
   Guard guard_;
 };

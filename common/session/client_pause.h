@@ -21,7 +21,7 @@ bool is_paused_as_write(const CommandRow& row, Args args);
 // The pause state of a process. It is thread-safe, and all event loops share it.
 class Pause {
  public:
-  // A lock-free check. If it returns false, there is certainly no pause.
+  // Returns false if there is certainly no pause. This check needs no lock.
   bool may_be_active() const { return may_be_active_.load(std::memory_order_relaxed); }
   // Returns how long a command must wait. The result is zero or negative if it need not wait.
   std::chrono::microseconds left(bool is_write, MonoTime now);
@@ -59,7 +59,9 @@ class ClientPause {
   std::optional<std::uint64_t>
       held_at_command_count_;  // The client's command count when a command was last held.
   std::unique_ptr<Timer> pause_end_timer_;
+  // Polls until the writes in progress have ended, so that CLIENT PAUSE can be answered.
   std::unique_ptr<Timer> pending_writes_timer_;
+  // Identifies the deferred reply to CLIENT PAUSE.
   Ticket ticket_ = 0;
   Guard guard_;
 };

@@ -60,6 +60,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   ReplyStream& replies_;
   Upstream& upstream_;
   TrackedKeys& keys_ = upstream_.tracked_keys();
+  // The invalidations that have not been sent to the client yet.
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
   // True if CLIENT CACHING has overridden the default for the next command.
@@ -76,6 +77,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   std::uint64_t first_subscription_id_ = 0;
   std::uint64_t end_subscription_id_ = 0;
   std::size_t unconfirmed_count_ = 0;
+  // The error with which a shard has refused one of the BCAST prefixes, or empty.
   std::string subscription_error_;
   Guard guard_;
 };

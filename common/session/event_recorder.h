@@ -25,6 +25,7 @@ class EventRecorder final : private ReplyFilter {
   EventRecorder(const EventRecorder&) = delete;
   EventRecorder& operator=(const EventRecorder&) = delete;
 
+  // Returns true if the command may cause a cluster event.
   static bool concerns(const CommandRow& row) {
     return row.is_audited() || row.group == CommandGroup::kScripting || row.routing == Routing::kShard;
   }
@@ -35,6 +36,7 @@ class EventRecorder final : private ReplyFilter {
   void execute(SessionBackend& backend, const CommandRow& row, Args args);
 
  private:
+  // An event that is reported only if the reply shows that its command took effect, or may have.
   struct PendingEvent {
     ClusterEvent event;
     std::optional<std::size_t>
@@ -45,6 +47,7 @@ class EventRecorder final : private ReplyFilter {
     ReplyFilter* next = nullptr;  // The next filter that needs to see the reply.
   };
 
+  // Tells the event log who this client is, so that events which a shard records for the client can name it.
   void register_caller();
   void add_transaction_event(ClusterEvent event);
   void install_reply_filter();
@@ -58,7 +61,9 @@ class EventRecorder final : private ReplyFilter {
   std::vector<PendingEvent> transaction_events_;  // The events of the commands since MULTI.
   AwaitedReply current_command_;                  // The events of the command that is being executed.
   std::map<Ticket, AwaitedReply> awaited_replies_;
+  // When register_caller() last registered the client.
   std::optional<MonoTime> registered_at_;
+  // The client's user at the last registration.
   std::string registered_user_;
 };
 

@@ -31,6 +31,7 @@ class InvalidationQueue {
   std::size_t held_bytes() const { return messages_by_mark_.size() * kNodeBytes; }
 
  private:
+  // The estimated memory of one entry of the queue, without its keys.
   static constexpr std::size_t kNodeBytes = 96;
 
   static std::size_t bytes_of(const SharedText& keys) { return kNodeBytes + (keys ? keys->size() : 0); }
@@ -44,6 +45,7 @@ class InvalidationQueue {
   // The queued messages, by the position in the reply queue (ReplyQueue::mark) for which they wait. A message
   // is a RESP array of keys, or null for all keys.
   std::multimap<std::uint64_t, SharedText> messages_by_mark_;
+  // The memory of the queued invalidations, including their keys.
   std::size_t bytes_ = 0;
   bool is_send_scheduled_ = false;
   Guard guard_;

@@ -23,6 +23,7 @@ class Monitor final : private SubscriptionHandler {
   ClientState& client_;
   ReplyStream& replies_;
   Upstream& upstream_;
+  // Identifies the deferred reply to MONITOR.
   Ticket ticket_ = 0;
   std::uint64_t subscription_id_ = 0;  // The id of the current or next subscription.
 };

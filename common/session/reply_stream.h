@@ -35,6 +35,7 @@ class ReplyFilter {
 
 class ReplyStream {
  public:
+  // The session that owns the ReplyStream.
   class Owner {
    public:
     // Called when a deferred reply has arrived. The owner flushes the output and executes further requests.
@@ -71,6 +72,7 @@ class ReplyStream {
     return {*reply_buffer_, client_.version};
   }
   void error(std::string_view text) { write().error(text); }
+  // Reserves the command's place in the order of replies. The caller later passes the result to complete().
   Ticket defer();
   // A large reply may be written in pieces. To do so, call write() without writing anything, and then
   // write_slowly(). The client's next command waits until the whole reply has been sent.
@@ -101,6 +103,7 @@ class ReplyStream {
   // record_slow() adds it. If `args` is empty, the log shows only the command's name.
   bool was_slow(Ticket ticket) const;
   void record_slow(Ticket ticket, Args args);
+  // Called when a shard has blocked the command, because it has no data for it yet.
   void on_waiting(Ticket ticket);
   const ReplyQueue& queue() const { return queue_; }
   // After hold(), no later command is executed until release(). Holds can be nested. A caller that is about
@@ -144,6 +147,7 @@ class ReplyStream {
   void send_messages(std::span<const std::string_view> pieces);
   // Like send_messages(), but also disconnects a client that has left too many messages unread.
   void push(std::span<const std::string_view> pieces);
+  // Returns the number of unsent bytes, including the Pub/Sub messages that wait for the end of a reply.
   std::size_t unsent_with_messages() const;
   // From now on, the client gets only replies.
   void drop_messages() { drops_messages_ = true; }
@@ -172,7 +176,9 @@ class ReplyStream {
            queue_.bytes() > limits::kOutputHighBytes;
   }
   bool is_writing_slowly() const { return slow_reply_ != nullptr; }
+  // Returns true while a reply is partly written, so that no message may be sent.
   bool is_in_reply() const { return slow_reply_ != nullptr || exec_reply_ != nullptr; }
+  // Writes the next piece of the large reply that write_slowly() has begun.
   void write_slow_piece();
   std::size_t held_bytes() const;
   // From now on, deferred replies and messages are dropped.
@@ -183,6 +189,7 @@ class ReplyStream {
   void clear();
 
  private:
+  // The reply to an EXEC whose commands the session executes one by one.
   struct ExecReply {
     Ticket ticket{};
     ReplyQueue::Waiting part;  // The command that is being executed.
@@ -190,6 +197,8 @@ class ReplyStream {
     ByteBuffer messages;  // The messages that have arrived meanwhile.
   };
 
+  // Returns the buffer in which Pub/Sub messages wait for the end of a reply, or null if they can be sent
+  // now.
   ByteBuffer* message_buffer();
   // Returns the command's duration in microseconds for the statistics. It is 0 for a blocking command,
   // because waiting is not work.
@@ -209,6 +218,7 @@ class ReplyStream {
     stats_.record_output(reply.size());
     if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
   }
+  // Returns the queue's record of the command whose reply is deferred under this ticket.
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
     return ticket == kPartTicket ? exec_reply_->part : queue_.waiting(ticket);
   }
@@ -227,11 +237,14 @@ class ReplyStream {
   // The buffer with the current command's reply. Null if the reply is deferred or not written yet.
   ByteBuffer* reply_buffer_ = nullptr;
   std::size_t reply_start_ = 0;  // The reply's offset in reply_buffer_.
+  // The filter for the next deferred reply, or null.
   ReplyFilter* filter_ = nullptr;
   std::unique_ptr<ExecReply> exec_reply_;
+  // The source of a large reply that is being written in pieces, or null.
   std::unique_ptr<ReplySource> slow_reply_;
   ByteBuffer messages_after_slow_reply_;  // Messages that wait until the slow reply has been sent.
   std::size_t pushed_bytes_ = 0;  // An upper bound on the number of bytes from push() that are still unsent.
+  // The number of calls of hold() that have not been released yet.
   int hold_count_ = 0;
   bool ignores_reply_mode_ = false;
   bool drops_messages_ = false;

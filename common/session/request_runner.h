@@ -76,6 +76,7 @@ class RequestRunner {
   std::shared_ptr<const ClientNames> names() const;
 
  private:
+  // Returns true if no transaction is open, and the command needs no rewriting or other special handling.
   bool runs_as_sent(const CommandRow& row) const;
   bool run_slow_path(Args args);
   bool must_wait(const CommandRow& row, Args args);
@@ -88,8 +89,8 @@ class RequestRunner {
   // Returns the error if the client may not use the command, and otherwise an empty string. For EXEC, it also
   // checks the queued commands.
   std::string why_refused(const CommandRow& row, Args args);
-  // For REST GET and HEAD, returns the arguments with an added option that lists the types which the client
-  // may not read.
+  // The user's rules may forbid reading some data types. For REST GET and HEAD, this function returns the
+  // arguments with an added option that lists these types.
   Args with_hidden_types(const CommandRow& row, Args args, std::string& types);
   // Returns the selected database, or the database that the open transaction has selected.
   Database next_database() const {
@@ -100,6 +101,7 @@ class RequestRunner {
   void execute_or_queue(const CommandRow& row, Args args);
   // Like execute_or_queue(), for a client that has an EventRecorder or needs one now.
   void execute_or_queue_with_events(const CommandRow& row, Args args);
+  // Executes the variant of a command that has its own row in the command table, such as XREAD with BLOCK.
   void run_as_twin_command(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   // Replies with an error that Redis finds only when it executes the command.
@@ -110,6 +112,7 @@ class RequestRunner {
   void execute(const CommandRow& row, Args args);
   void begin_command(const CommandRow& shown, CommandId id);
   void end_command(const CommandRow& row, Args args, const CommandRow& shown);
+  // Adds the command's keys to the process's sample of recently used keys.
   void sample_keys(const CommandRow& row, Args args);
   // Passes a command about the connection to the helper object that handles it. Returns false if no helper
   // does.
@@ -123,6 +126,7 @@ class RequestRunner {
   }
   TransactionRunner& transactions();
   ClientPause& pause();
+  // Implements RESET for tracking, MONITOR, transactions and subscriptions.
   void reset();
 
   const SessionEnvironment& environment_;
@@ -144,10 +148,12 @@ class RequestRunner {
   TenantId tenant_ = kNoTenant;                  // The tenant at the last update_tenant().
   // The arguments of a command that was expanded to its full form, or rewritten as an internal command.
   std::vector<std::string_view> rewritten_args_;
+  // The size of the largest argument that the client may send once it has authenticated.
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
   // The memory of the last command that the process stores or answers itself. It counts towards the client's
   // memory until the replies before command_mark_ have been sent.
   std::size_t command_bytes_ = 0;
+  // The position in the reply queue (ReplyQueue::mark) after the command whose memory is `command_bytes_`.
   Ticket command_mark_ = 0;
   bool may_hold_memory_ = false;  // True once any command may have left memory behind.
   // True if the last command was a monitoring command, or if an HTTP client has sent none yet.

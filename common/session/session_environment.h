@@ -20,9 +20,9 @@ class SessionOwner {
  public:
   virtual ~SessionOwner() = default;
   virtual void on_session_closed(RespSession& session) = 0;
-  // In a later event-loop turn, calls `visitor` for the process's client with the given id, or for all
-  // clients if there is no id. Each call runs on that client's loop. Then calls `done` on this loop, with
-  // true if `visitor` returned true for any client.
+  // Calls `visitor` for the client with the given id, or for all clients of the process if there is no id.
+  // Each call runs on that client's loop, in a later turn. Afterwards, `done` is called on this loop. Its
+  // argument is true if `visitor` has returned true for any client.
   using Visitor = std::function<bool(RespSession&)>;
   virtual void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) = 0;
 
@@ -44,9 +44,12 @@ struct SessionEnvironment {
   const ServerIdentity& identity;
   ServerStats& stats;
   Slowlog& slowlog;
+  // Divides the time of each event-loop turn among the connections.
   TurnShare& turns;
   AuditLog& audit;
+  // A sample of the keys that recent commands have used.
   KeySample& keys;
+  // The state of CLIENT PAUSE.
   Pause& pause;
   SessionOwner& owner;
   HttpPages pages;               // The pages that HTTP clients can get.

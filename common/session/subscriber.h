@@ -3,8 +3,8 @@
 //
 // A change is confirmed once all responsible shards know it. So after SUBSCRIBE the client receives every
 // later message, and after UNSUBSCRIBE no PUBLISH counts the client. Until then, the client's commands and
-// messages wait. A message that the client has published itself, and all messages behind it, wait for the
-// reply to that PUBLISH.
+// messages wait. If the client receives a message that it has published itself, that message waits for the
+// reply to the PUBLISH. Later messages wait behind it.
 #pragma once
 
 #include <list>
@@ -29,6 +29,7 @@ class Subscriber final : private SubscriptionHandler {
 
   bool has_subscriptions() const { return !ids_by_name_.empty(); }
   bool is_allowed_by(const acl::User& user) const;
+  // Adds the client's channels and patterns to `names`.
   void add_names(ClientNames& names) const;
   // Returns the memory of the replies and messages that are held back. The channel names are not included,
   // because Upstream::subscribed_bytes() counts them.
@@ -74,6 +75,8 @@ class Subscriber final : private SubscriptionHandler {
   void unsubscribe_at_shards(const std::vector<std::uint64_t>& ids);
   // Defers the command's reply until end_change(), and returns a writer for that reply.
   ReplyWriter begin_change();
+  // Sends the reply to the pending SUBSCRIBE or UNSUBSCRIBE, followed by the messages that have arrived
+  // meanwhile.
   void end_change();
   // Returns the counter in the client's state for subscriptions of this kind.
   std::size_t& subscription_count(ChannelKind kind) const {
@@ -82,6 +85,8 @@ class Subscriber final : private SubscriptionHandler {
   }
   void write_confirmation(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
                           std::optional<std::string_view> name) const;
+  // Returns true if the client must be disconnected, because `waiting` bytes of messages are too many or have
+  // been unread for too long.
   bool is_client_too_slow(std::size_t waiting);
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;

@@ -29,12 +29,17 @@ class TenantLimits {
   const Clock& clock_;
   const ClientState& client_;
   ReplyStream& replies_;
+  // Counts the clients and the command rate of the tenant. All of the tenant's clients share it.
   std::shared_ptr<TenantMeter> meter_;
   std::unique_ptr<Timer> resume_timer_;
+  // True if the client counts towards the tenant's limit on clients.
   bool is_admitted_ = false;
+  // True if the rate limit has delayed the client's last command.
   bool was_delayed_ = false;
   std::uint64_t reserved_commands_ =
       0;  // The number of commands that may begin from reservation_starts_at_ on.
+  // The tenant's rate limit when `reserved_commands_` were reserved. A different limit needs a new
+  // reservation.
   std::uint64_t rate_at_reservation_ = 0;
   MonoTime reservation_starts_at_{};
 };

@@ -100,14 +100,20 @@ class TransactionRunner final : private ReplyFilter {
     bool is_answered = false;         // True if the deferred reply arrived before execute_step() returned.
   };
 
+  // Begins an EXEC that contains commands about the connection or the process. See StepwiseExec.
   void begin_steps(const CommandRow& exec);
-  // Returns false if the reply will arrive later.
+  // Executes the shard's commands or one of the session's commands of an EXEC. Returns false if the reply
+  // will arrive later.
   bool execute_step(const CommandRow& row, Args args);
   // If there is no memory for the reply, closes the connection and returns false.
   bool reserve_reply(std::size_t bytes);
+  // Called with the deferred reply to a command that execute_step() has started.
   void complete_step(std::string_view reply);
+  // Splits the shard's reply into the replies of its commands, and continues with the session's commands.
   void end_shard_step();
+  // Executes the session's commands of the EXEC until one of them defers its reply.
   void continue_steps();
+  // Sends the combined reply to EXEC.
   void end_steps();
   // Stores the states of the keys from the shard's reply to WATCH, and returns the reply for the client.
   std::string_view end_watch(std::string_view reply);

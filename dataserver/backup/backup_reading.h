@@ -27,6 +27,7 @@ class BackupReading {
  private:
   // A large value that is split over several chunks, and whose last chunk has not been read yet.
   struct PartialValue {
+    // The key's database, type and expiry time, which only the value's first chunk carries.
     BackupKey about;
     std::string key;
   };
@@ -34,6 +35,7 @@ class BackupReading {
   Result<void> read_chunk(const Chunk& chunk);
   Result<void> read_header(std::string_view body);
   Result<void> read_entries(std::string_view body);
+  // Reads a chunk that holds one piece of a large value.
   Result<void> read_part(std::string_view body);
   Result<void> read_footer(std::string_view body, std::uint64_t bytes_before);
   void add_to_summary(const BackupRecord& record, bool new_key);
@@ -41,6 +43,7 @@ class BackupReading {
   ChunkReader reader_;
   TakeRecord on_record_;
   BackupSummary summary_;
+  // The large values that are being read, by the number that the file gives to each value.
   std::map<std::uint64_t, PartialValue> partial_values_;
   bool finished_ = false;
 };

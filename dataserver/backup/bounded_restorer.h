@@ -16,15 +16,18 @@ namespace ringhold {
 
 class BoundedRestorer {
  public:
-  // Keys in `too_large` are skipped. Evictable values that exceed the limit by themselves are added to it.
+  // The restorer skips the keys in `too_large`. If it finds an evictable value that exceeds the limit by
+  // itself, it adds the key to `too_large`.
   BoundedRestorer(Store& store, UnixMs now, const RestoreBound& bound, std::set<NamedKey>& too_large)
       : store_(store), now_(now), bound_(bound), oversized_keys_(too_large) {}
 
   // Adds one record of the backup to the store. TakeRecord describes the arguments.
   Result<void> take(const BackupRecord& record, bool first, bool last);
-  // Must be called after the last record. Returns 0 on success. If the keys that may not be evicted exceed
-  // the ceiling, returns the memory that they need, and the store is incomplete.
+  // Must be called after the last record. Returns 0 on success. The restore fails if the keys that may not be
+  // evicted need more than RestoreBound::ceiling. The function then returns the number of bytes that these
+  // keys need, and the store is incomplete.
   std::uint64_t finish();
+  // Returns the number of keys that were skipped because they had expired.
   std::uint64_t expired() const { return restorer_.expired(); }
 
  private:
@@ -33,7 +36,9 @@ class BoundedRestorer {
 
   Store& store_;
   const UnixMs now_;
+  // The cache's memory limit and eviction policy.
   const RestoreBound bound_;
+  // The keys that are skipped because each of them alone exceeds the memory limit.
   std::set<NamedKey>& oversized_keys_;
   Restorer restorer_{store_, now_};
   // The keys of the large values that have been read only partly so far.

@@ -2,8 +2,8 @@
 // the records that were appended after the backup began. README.md describes the format.
 //
 // An appended record is queued, written to a segment file (`<backup file>.journal-N`), and synced. The
-// segment is removed when a later backup is complete. If the disk fails or takes too long, the journal
-// reports a failure until a later backup is complete, and drops records until that backup begins.
+// segment is removed when a later backup is complete. If the disk fails or takes too long, the journal drops
+// all records until the next backup begins. It reports the failure until that backup is complete.
 //
 // Each backup starts a new segment. A segment lists the backups that it continues: the backup that is in the
 // backup file now, and any backup in progress that may replace it. So the backup and the journal need not be
@@ -72,6 +72,7 @@ class Journal {
     // The segment's first record. It is set only if the segment has to be created first.
     std::optional<std::string> head;
     std::vector<std::string> records = {};
+    // The callbacks that wait until the records are on disk.
     std::vector<Done> waiting = {};
   };
 
@@ -80,6 +81,7 @@ class Journal {
   void begin_next_write();
   void write_batch();
   void on_batch_synced();
+  // Reports the error to all waiting callbacks, and drops further records until the next backup begins.
   void fail(const Error& why);
   void remove_segment_file(const std::string& path);
   // Returns a disk callback that calls `next` on success, and fail() on an error.
@@ -98,12 +100,16 @@ class Journal {
   std::deque<Batch> batches_;
   std::unique_ptr<WritableFile> file_;
   std::uint64_t offset_ = 0;  // The write position in `file_`.
+  // True if a restart would find a backup or a segment.
   bool has_files_ = false;
   std::size_t pending_removals_ = 0;  // The number of removals in progress.
+  // The callback of when_removed(), which waits for the removals in progress.
   std::function<void()> on_removed_;
+  // The reason why records were dropped since the last complete backup, or empty.
   std::string failure_;
   // True from a failure until the next backup begins.
   bool drops_records_ = false;
+  // Fails the journal if a disk write takes too long.
   std::unique_ptr<Timer> write_timer_;
   Guard write_guard_;  // Guards the callbacks of writes. A failure replaces the guard, which cancels them.
   Guard guard_;

@@ -39,6 +39,7 @@ class ReadBack {
 
  private:
   class BufferAsFile;
+  // Returns the bytes that give() has supplied and that no step has consumed yet.
   std::string_view unread() const { return std::string_view(buffer_).substr(consumed_bytes_); }
   // Returns the number of bytes that the next step needs, which is the size of the file's header or of the
   // next chunk.
@@ -46,6 +47,7 @@ class ReadBack {
 
   std::uint64_t file_bytes_;
   CheckHeader check_header_;
+  // The number of bytes of the file that give() has supplied so far.
   std::uint64_t offset_ = 0;
   bool has_reached_eof_ = false;
   std::string buffer_;

@@ -13,8 +13,8 @@
 namespace ringhold {
 
 // Limits the memory that verifying a backup needs, because a single value may be most of the data. If the
-// partly read value at `key` has reached limits::checked_value_bytes_max, drops its items, except for the
-// data against which later items are validated.
+// partly read value at `key` has reached limits::checked_value_bytes_max, the function drops the value's
+// items. It keeps only the data that is needed to validate later items.
 void drop_checked_items(Store& store, const HashedKey& key);
 
 class Restorer {
@@ -34,6 +34,7 @@ class Restorer {
   bool free_dropped(std::size_t steps) {
     return scratch_store_ != nullptr && scratch_store_->free_slice(steps);
   }
+  // Returns the number of keys that were skipped because they had expired.
   std::uint64_t expired() const { return expired_keys_; }
 
  private:

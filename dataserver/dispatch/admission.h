@@ -41,6 +41,7 @@ enum class Action : std::uint8_t {
   kRefuse,
 };
 
+// The decision of admit() about one command.
 struct Verdict {
   Action action = Action::kRun;
   std::string error;  // Set only for Action::kRefuse.
@@ -54,11 +55,15 @@ struct AdmissionFacts {
   bool deduplicates = false;
   // True if the command has to go through the log. The fields below matter only if this field is true.
   bool needs_log = false;
+  // The release level of the shard's log.
   ReleaseLevel level = kOwnLevel;
   // True if there is enough memory, or if the command needs none because it was executed before.
   bool has_room = true;
+  // False if the server's data directory was deleted while the server was running.
   bool has_directory = true;
+  // False if the shard is new, and too few of its replicas can vote yet.
   bool has_voters = true;
+  // How much free disk space a majority of the replicas has.
   raft::DiskRoom disk = raft::DiskRoom::kEnough;
 };
 

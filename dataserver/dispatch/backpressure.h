@@ -35,7 +35,8 @@ class Backpressure final : public ShardObserver {
   bool awaits_hand_over() { return record_if_waiting(shard_.placement().is_handing_over()); }
 
   // Resumes all sessions of a map whose keys are session ids, starting at the id `first`. The first sessions
-  // may fill the shard up again, so `first` is advanced to let the next call start after them.
+  // may use up the shard's capacity again. The function therefore advances `first`, so that the other
+  // sessions go first in the next call.
   template <typename Sessions>
   void resume_in_turn(const Sessions& sessions, std::uint64_t& first) {
     const auto resume = [this, &first](auto from, auto to) {
@@ -71,6 +72,7 @@ class Backpressure final : public ShardObserver {
     ++resume_count_;
     resume_();
   }
+  // Returns `waits`. If it is true, also records that a connection is paused and must be resumed later.
   bool record_if_waiting(bool waits) {
     if (waits) has_paused_connection_ = true;
     return waits;
@@ -78,6 +80,7 @@ class Backpressure final : public ShardObserver {
 
   LocalShard& shard_;
   std::function<void()> resume_;
+  // The number of times that the paused connections have been resumed. It tells one pause from the next.
   std::uint64_t resume_count_ = 0;
   bool has_paused_connection_ = false;
 };

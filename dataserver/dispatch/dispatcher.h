@@ -52,8 +52,8 @@ class Dispatcher {
   // command through, the script has run for too long, and the command is refused.
   bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
 
-  // Checks the tenant, reports the command to the hooks, and gathers the facts for ringhold::admit. May set
-  // `call.encoded`, which is valid until the next call.
+  // Decides what to do with the command. Checks the tenant, calls `on_tracked` and `on_monitored`, and passes
+  // the shard's state to ringhold::admit. May set `call.encoded`, which is valid until the next call.
   [[gnu::always_inline]] Verdict admit(Call& call, const Origin& origin) {
     if (!shard_.is_open_to(origin.tenant, call.database)) return {Action::kRefuse, std::string(kOtherTenant)};
     if (shard_.is_shutting_down() && call.row->is_write()) [[unlikely]]
@@ -74,7 +74,7 @@ class Dispatcher {
     facts.needs_log = !is_judged_later && shard_.needs_log(call);
     return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
   }
-  // Called for each command that has TrackingFlags.
+  // Called for each command of a client that uses CLIENT TRACKING.
   std::function<void(Call&, Origin)> on_tracked;
   // Called for each command. The function is empty while no client is in MONITOR mode.
   std::function<void(const Call&, Origin)> on_monitored;
@@ -97,24 +97,30 @@ class Dispatcher {
   std::string_view answer_if_unchanged(const Call& call, MonoTime now) {
     return idle_writes_.answer(call, now);
   }
-  // Carries out Action::kLog. The outcome is passed to `client` in a later callback.
+  // Carries out Action::kLog. A later callback passes the outcome to `client`, together with `tag`, a number
+  // by which the caller recognises the command.
   void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
   // When an element arrives for a blocked command (Action::kWait), the caller executes the command if
-  // may_run_now() is true, and otherwise submits it to the log with submit_wakeup(). Unlike with submit(),
-  // the sender's later reads do not wait for the command, and the CommandObserver is not notified.
+  // may_run_now() is true, and otherwise submits it to the log with submit_wakeup(). submit_wakeup() differs
+  // from submit() in two ways. The sender's later reads do not wait for the command, and the CommandObserver
+  // is not notified.
   bool may_run_now(const Call& call);
   void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
  private:
+  // Like admit(), for a command that may flush a cache. The reply to a flush has to wait for the journal.
   static Verdict admit_possible_flush(const Call& call, const AdmissionFacts& facts);
+  // Like admit(), for a command that has to go through the log.
   Verdict admit_to_log(Call& call, AdmissionFacts facts);
+  // Returns true if the store has enough memory for the command. May evict keys.
   bool has_room(const Call& call) { return shard_.memory().has_room(*call.row, call.args, call.database); }
   Growth estimate_growth(const Call& call) const {
     if (!shard_.memory().may_bound(call.database) || call.row->is_read_only()) return {};
     return call.row->id == CommandId::kLoadStep ? growth_of_step(call.args)
                                                 : effects_of(*call.row, call.args).growth;
   }
+  // Encodes the call's arguments for the log. The result is valid until the next call.
   std::string_view encode(const Call& call);
 
   Clock& clock_;

@@ -16,6 +16,7 @@ class Forwarder final : public ShardObserver {
 
   Router& router() { return router_; }
   const Router& router() const { return router_; }
+  // Returns the object that tracks which replica leads each shard.
   LeaderWatch& leaders() { return leaders_; }
   // Returns true if there is a topology, or at least a list of this shard's replicas.
   bool can_forward() const { return router_.topology() != nullptr; }
@@ -24,21 +25,23 @@ class Forwarder final : public ShardObserver {
   // Returns the shard that lists this server in the router's topology, or null if there is none.
   const Shard* own_shard() const;
   void count_forwarded() { ++forwarded_count_; }
+  // Returns the number of commands that this server has forwarded since it started.
   std::uint64_t forwarded() const { return forwarded_count_; }
 
-  // Must also be called periodically, because not every change of the members is announced.
+  // Must also be called periodically, because the shard does not announce every change of its replicas.
   void on_members_changed() override;
   void on_leader_changed() override { on_members_changed(); }
   void on_topology_changed() override { router_.on_topology_changed(); }
 
  private:
+  // Describes this server's shard, without its replicas, for use while there is no topology.
   Shard standalone_shard() const;
 
   const DataServerOptions& options_;
   LocalShard& shard_;
   Router router_;
   LeaderWatch leaders_;
-  // The members that the router uses while there is no topology.
+  // The shard's replicas according to its log. The router uses them while there is no topology.
   raft::Membership members_;
   std::uint64_t forwarded_count_ = 0;
 };

@@ -25,10 +25,12 @@ class HeldRequestHandler {
   virtual void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) = 0;
   // Called when the sender can be told that its request waits. See HeldRequest::is_unannounced.
   virtual void on_waiting(std::uint64_t request) = 0;
+  // Called to deliver a Pub/Sub message to the subscriptions whose request numbers are in `requests`.
   virtual void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                           std::string_view text) = 0;
   // Returns true if the connection has received data recently.
   virtual bool is_alive() const = 0;
+  // Returns the number of bytes that wait in the connection's output.
   virtual std::size_t unsent() const = 0;
   // Returns true if the connection comes from a data server, and false if it comes from a proxy.
   virtual bool is_data_server() const = 0;
@@ -43,10 +45,11 @@ struct HeldRequest {
   RespVersion resp = RespVersion::k2;
   Database database;
   Stamp stamp;  // Empty on a cache.
+  // Identifies the client that has sent the request.
   std::uint64_t sender = 0;
   UnixMs since = 0;  // When the client began to wait, here or at an earlier leader.
-  // True if the sender has not been told yet that the request waits. on_waiting() is called once it is
-  // certain that the request is not a retry for which an element has already been popped.
+  // True if the sender has not been told yet that the request waits. The request may be a retry for which an
+  // element has already been popped. on_waiting() is called as soon as that has been ruled out.
   bool is_unannounced = false;
 };
 
@@ -62,14 +65,19 @@ class HeldRequests {
   virtual void forget(HeldRequestHandler& handler) = 0;
 };
 
+// The three objects that hold waiting requests, one for each kind of request.
 struct RequestHolders {
+  // Returns the object that holds requests with this command.
   HeldRequests& of(const CommandRow& row) const {
     if (row.id == CommandId::kWaitCopies) return acks;
     return row.has(kPubSub) ? channels : blocked;
   }
 
+  // Holds blocking commands, such as BLPOP.
   HeldRequests& blocked;
+  // Holds subscriptions.
   HeldRequests& channels;
+  // Holds WAIT commands until enough followers have acknowledged the log.
   HeldRequests& acks;
 };
 

@@ -26,8 +26,11 @@ class IdleWrites {
   std::string_view answer(const Call& call, MonoTime fresh_now);
 
  private:
+  // Returns the budget that limits the failed trial runs of commands like this one.
   TrialBudget& budget_of(const Call& call);
+  // Returns true if the leader could answer a read of the call's keys now, without using the log.
   bool may_read(const Call& call, MonoTime fresh_now);
+  // Runs the write until its first change. Returns true if it has finished without changing anything.
   [[gnu::noinline]] bool run_trial(const Call& call, MonoTime fresh_now);
 
   LocalShard& shard_;

@@ -10,8 +10,8 @@
 
 namespace ringhold {
 
-// Records an event that concerns a flush whose keys are kept for undo-flush. The record goes through the log,
-// so that replicas that are down receive it later.
+// A FlushMark changes the status of a flush that undo-flush can still undo. The mark goes through the log, so
+// a replica that is down receives it later.
 struct FlushMark {
   // These values are written to disk, so do not renumber them.
   enum class Kind : std::uint8_t {
@@ -36,6 +36,7 @@ class DeletionWitness {
   virtual void before_load(const LoadSpec& spec, DatabaseSet databases) = 0;
   // Called before the databases of deleted tenants are emptied. `before` still lists those tenants.
   virtual void before_drop(const TenantTable& before, DatabaseSet databases) = 0;
+  // Called when the status of an earlier flush changes, for example because the flush was undone.
   virtual void on_mark(const FlushMark& mark) = 0;
 };
 

@@ -39,6 +39,7 @@ enum class LoadPhase : std::uint8_t {
 // Describes a restore or import, as the process that runs it has defined it. All shards receive the same
 // description.
 struct LoadSpec {
+  // The bits of `run` that change when an unfinished job is restarted.
   static constexpr std::uint64_t kRunOwnBits = 0xffff'ffff;
 
   // Identifies the job. It is the same each time the same command line is run.
@@ -73,16 +74,19 @@ struct LoadSpec {
   std::uint64_t total_keys() const;
 };
 
+// Counts what a restore or import has done at one shard.
 struct LoadCounts {
   std::uint64_t keys = 0;     // The number of keys that were written.
   std::uint64_t kept = 0;     // The number of keys that were skipped because they existed.
   std::uint64_t expired = 0;  // The number of keys that were skipped because they had expired.
+  // The number of the source's commands that were replayed.
   std::uint64_t commands = 0;
 };
 
 // `ringhold import --finish` stores this request in the job, where the running importer finds and answers it.
 struct FinishRequest {
   std::uint64_t number = 0;  // Identifies the request. It is 0 if there is no request.
+  // True if the import must finish even if it cannot catch up with its source.
   bool is_forced = false;
   bool is_answered = false;
   std::string refusal;  // The importer's reason to refuse. It is empty if the importer is finishing.
@@ -97,13 +101,16 @@ struct LoadJob {
   bool is_held = false;
   // True if this shard has applied the job's last batch of data.
   bool is_complete = false;
+  // The number of the batch that this shard expects next.
   std::uint64_t next_step = 0;
   // The position in the backup or the Redis source up to which this shard has applied the data.
   std::string position;
   // The reason why a batch of the job has failed, or empty. No batch is applied after a failure.
   std::string error;
+  // When the job last changed at this shard.
   UnixMs changed_at = 0;
   LoadCounts counts;
+  // The latest request of `ringhold import --finish`.
   FinishRequest finish;
   // The temporary keys of incomplete large values, each with the number of its items so far.
   std::map<NamedKey, std::uint64_t> open_values;
@@ -157,8 +164,11 @@ struct LoadStatus {
   LoadJobs jobs;
   // True if the shard's log has reached kLevelOfSeveralJobs.
   bool takes_several_jobs = false;
+  // Says whether a restore has left out the users of its backup.
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
-  std::array<std::uint64_t, kWholeDatabases + 1> keys{};  // Indexed by database.
+  // The number of keys in each database, indexed by database.
+  std::array<std::uint64_t, kWholeDatabases + 1> keys{};
+  // The memory of each database's keys, indexed by database.
   std::array<std::uint64_t, kWholeDatabases + 1> bytes{};
 };
 std::string encode_load_status(const LoadStatus& status);

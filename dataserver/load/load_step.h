@@ -43,9 +43,13 @@ inline std::size_t durable_step_bytes_max() {
   return 4 * limits::replica_command_bytes_max;
 }
 
+// The fields at the beginning of each batch of a restore or import.
 struct StepHead {
+  // Identifies the process that has sent the batch. See LoadJob::token.
   std::uint64_t token = 0;
+  // The sequence number of the batch within its job.
   std::uint64_t number = 0;
+  // The position in the backup or the Redis source that the job has reached after this batch.
   std::string_view position;
 };
 
@@ -53,6 +57,7 @@ struct StepHead {
 // after its last part.
 struct ValuePart {
   std::string_view temporary_name;
+  // The number of the value's items that earlier parts have carried.
   std::uint64_t items_before = 0;
   bool is_last = false;
 };
@@ -61,6 +66,7 @@ struct ValuePart {
 class StepWriter {
  public:
   void add_key(const BackupKey& about, std::string_view name, Items items);
+  // Adds one piece of a value that is too large for a single batch.
   void add_part(const BackupKey& about, std::string_view name, const ValuePart& part, Items items);
   void add_command(Database database, Items words);
   // Clears the given slots of the database, or the whole database if `slots` is null.
@@ -72,6 +78,7 @@ class StepWriter {
   // finishes.
   void add_answer(std::uint64_t request, std::string_view refusal);
   void add_left_out_users(LeftOutUsers left_out);
+  // Adds a change to the status of an earlier flush.
   void add_mark(const FlushMark& mark);
 
   std::size_t bytes() const { return operations_.size(); }
@@ -88,6 +95,7 @@ class StepWriter {
   bool needs_memory_ = false;
 };
 
+// One decoded operation of a batch of a restore or import. `kind` decides which fields are set.
 struct StepOperation {
   enum class Kind : std::uint8_t {
     kKey = 1,

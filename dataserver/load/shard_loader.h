@@ -43,7 +43,8 @@ class ShardLoader {
   // Returns the slots and unsharded databases that must not migrate, because a job is loading them.
   const SlotSet& pinned() const { return pinned_units_; }
 
-  // Returns the unfinished jobs, and each finished job whose databases no later job has loaded.
+  // Returns the shard's restores and imports. A finished job stays in the list until a later job loads one of
+  // its databases.
   const LoadJobs& jobs() const { return jobs_; }
   LeftOutUsers left_out_users() const { return left_out_users_; }
 
@@ -61,7 +62,9 @@ class ShardLoader {
  private:
   // Each of these functions returns an error message, or an empty string on success.
   std::string begin(const CommandContext& context, const ShardUnits& units);
+  // Adds the record of a new try at a job. `earlier` is the job's previous try, or null.
   std::string begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units);
+  // Applies one batch of a restore or import.
   std::string step(CommandContext& context, const ShardUnits& units);
   std::string end(const CommandContext& context);
   std::string ask_to_finish(const CommandContext& context);
@@ -73,14 +76,19 @@ class ShardLoader {
   LoadJob* job_with_run_id(std::string_view number);
   LoadJob* open_job_with_token(std::uint64_t token);
   std::string_view refusal_by_job(const LoadJob& job, const CommandRow& row, Database database) const;
+  // Records for undo-flush which databases contain keys after the job has finished.
   void mark_loaded(const LoadSpec& spec);
+  // Recomputes which databases are closed to clients and which slots must not migrate, after the jobs have
+  // changed.
   void update_restrictions();
 
   Store& store_;
+  // The object to notify before keys are deleted, or null.
   DeletionWitness* witness_ = nullptr;
   LoadJobs jobs_;
   LeftOutUsers left_out_users_ = LeftOutUsers::kNone;
   bool restricts_commands_ = false;
+  // The slots and unsharded databases that must not migrate, because a job is loading them.
   SlotSet pinned_units_;
 };
 

@@ -14,8 +14,7 @@ namespace ringhold {
 class ArchiveClaims {
  public:
   void apply(const ArchiveAck& ack);
-  // Returns true if the backup process that `token` identifies is the one that currently writes this shard to
-  // the archive.
+  // Returns true if the backup process with this `token` currently writes this shard to the archive.
   bool has(const Id128& archive, std::uint64_t token) const;
   // Returns the last log index that all archives have stored. Archives that have been silent for too long at
   // `now` are ignored. Returns nullopt if no archive remains.
@@ -35,6 +34,7 @@ class ArchiveClaims {
   bool read(WireReader& in);  // Replaces the current contents. Returns false if the bytes are malformed.
 
  private:
+  // The last acknowledgement of each archive, by the archive's id.
   std::map<Id128, ArchiveAck> claims_;
   UnixMs backup_at_ = 0;
 };

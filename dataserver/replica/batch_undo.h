@@ -29,7 +29,7 @@ class BatchUndo final : private KeyObserver {
   // Starts saving changes. The state must be exactly the result of the log, whose time is `log_time`.
   void begin(UnixMs log_time);
   UnixMs log_time() const { return log_time_; }
-  // Must be called after each command of the batch.
+  // Must be called after each command of the batch. Frees the saved data if a rollback has become impossible.
   void after(const CommandRow& row);
   // Returns true if everything that has changed was saved.
   bool can_roll_back() const;
@@ -43,6 +43,7 @@ class BatchUndo final : private KeyObserver {
   // The previous state of a key. If there is neither a copy nor a reader, the key did not exist.
   struct SavedKey {
     Entry* copy = nullptr;  // A copy of a small value, allocated in `heap_`.
+    // Reads the old contents of a large value.
     std::unique_ptr<ItemReader> reader;
     ItemForm form;
     UnixMs deadline = kNoDeadline;
@@ -59,10 +60,12 @@ class BatchUndo final : private KeyObserver {
 
   ShardState& state_;
   Store& store_;
+  // Holds the copies of small values.
   CountedHeap heap_{store_.options().small_blocks};
   std::size_t saved_bytes_ = 0;  // The number of bytes that `saved_keys_` and its ItemReaders hold.
   std::map<NamedKey, SavedKey> saved_keys_;
   UnixMs log_time_ = 0;
+  // The version of the function libraries at begin(). A rollback is impossible if the version has changed.
   std::uint64_t functions_version_ = 0;
   bool has_saved_everything_ = false;
 };

@@ -2,10 +2,11 @@
 // same session to the same slot. This could happen if the first attempt is refused, even by a proxy, and the
 // connection breaks before the refusal arrives, so that the client repeats the write.
 //
-// A write that follows unacknowledged writes therefore leaves marks that list its slots. The leader logs each
-// mark as the reply to a derived stamp, like the records of shared_stamps.h. So marks expire, migrate and are
-// saved in snapshots just as replies are. A mark is small enough that every replica keeps it. Marks exist
-// from kLevelOfOrderedStamps on, and have this format:
+// A write therefore leaves "marks" that list its slots, unless its client has confirmed that it has received
+// the replies to all earlier writes. The leader logs each mark as the reply to a derived stamp, like the
+// records of shared_stamps.h. So marks expire, migrate and are saved in snapshots just as replies are. A mark
+// is small enough that every replica keeps it. Marks exist from kLevelOfOrderedStamps on, and have this
+// format:
 //
 //   mark   u8 3 | varint slot ...
 #pragma once
@@ -23,6 +24,7 @@ namespace ringhold {
 inline constexpr std::string_view kOvertaken =
     "-ERR a later write of this session has taken effect; the command was not executed\r\n";
 
+// A record that lists the slots on which a write has taken effect.
 struct OrderMark {
   Stamp stamp;
   std::string_view key;  // A key of the write that is in the mark's first slot.

@@ -1,5 +1,7 @@
-// Decides when a command with a client's own stamp (CLIENT STAMP) is refused because too many kept replies
-// are unacknowledged. Sessions that keep few replies are refused last, and a retry is never refused.
+// A shard stores the reply to each stamped write until the client confirms that it has received the reply.
+// These functions limit that memory. If too many replies are stored, new commands with a client's own stamp
+// (CLIENT STAMP) are refused. Sessions with few stored replies are refused last, and a retry is never
+// refused.
 //
 // Replicas may keep replies of different sizes, so only the leader decides. The leader does so while it
 // executes the command's batch before the commit, when the replies of all earlier commands are known.

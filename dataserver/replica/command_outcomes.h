@@ -40,12 +40,12 @@ enum class CommandEnd : std::uint8_t {
 class ReplicaClient {
  public:
   virtual ~ReplicaClient() = default;
-  // Called when a command has ended. `text` is valid only during the call. For kMoved, `stamp` is the
-  // command's stamp.
+  // Called when a command has ended. `tag` is the number that the client passed when it submitted the
+  // command. `text` is valid only during the call. For kMoved, `stamp` is the command's stamp.
   virtual void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) = 0;
-  // When a queued command would enter the log after its deadline, this function is called in order for every
-  // command that has not entered the log yet. If it returns true, the command is withdrawn and ends with
-  // kTooLate.
+  // Asks the client whether to withdraw a command that has not entered the log yet. If any queued command has
+  // missed its deadline, the replica asks about all queued commands in order. Returning true withdraws the
+  // command, which then ends with kTooLate.
   virtual bool recall(std::uint64_t /*tag*/, bool /*is_late*/) { return false; }
   // Called when the leader has executed the command before its commit. The leader's keys then show the effect
   // before on_end() is called.
@@ -60,8 +60,8 @@ struct ReplicaCommand {
   std::optional<Slot> slot;
   // True if the sender's later reads of these slots must see the effect of the command.
   bool is_followed = true;
-  // True if the leader must execute the command before its commit to decide the outcome, as for a script, a
-  // chain of pipelined commands that depend on each other, or a command that may be refused.
+  // True if the leader must execute the command before its commit to decide the outcome. This applies to
+  // scripts, to pipelined commands that depend on each other, and to commands that may be refused.
   bool runs_ahead = false;
   // How the command may grow the store. It is needed only if memory is limited.
   Growth growth = {};
@@ -72,11 +72,16 @@ struct ReplicaCommand {
 // A command that has been accepted, without its arguments.
 struct PendingCommand {
   ReplicaClient* client = nullptr;  // Null if the client is gone or has been answered.
+  // The number by which the client recognises the command in its callbacks.
   std::uint64_t tag = 0;
+  // When the command began to wait for a majority.
   MonoTime since{};
+  // Identifies the client that has sent the command. See ReplicaCommand::sender.
   std::uint64_t sender = 0;
-  // The slots under which the command is counted in CommandOutcomes::writes(), if it is counted.
+  // The slots that the command writes, as they are counted in CommandOutcomes::writes(). Nullopt if later
+  // reads need not wait for the command.
   std::optional<TouchedSlots> counted;
+  // The client that must not get tracking invalidations for this write.
   std::uint64_t noloop_client = 0;
 };
 
@@ -90,6 +95,7 @@ class CommandOutcomes {
   CommandOutcomes(const World& world, ReportHooks report_hooks)
       : world_(world), report_hooks_(std::move(report_hooks)) {}
 
+  // Starts tracking a command. The caller keeps the result, and later passes it to end().
   PendingCommand begin(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
     PendingCommand pending{&client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client};
     if (command.is_followed) {
@@ -112,6 +118,7 @@ class CommandOutcomes {
  private:
   struct Outcome {
     ReplicaClient* client = nullptr;
+    // The number by which the client recognises the command.
     std::uint64_t tag = 0;
     CommandEnd end = CommandEnd::kDone;
     std::size_t text_at = 0;  // The offset of the outcome's text in `texts_`. Not used for a large text.
@@ -122,9 +129,11 @@ class CommandOutcomes {
 
   World world_;
   ReportHooks report_hooks_;
+  // The slots of the commands that have begun and not ended.
   SlotWrites unfinished_writes_;
   std::vector<Outcome> pending_outcomes_;  // The outcomes that have not been reported yet.
   std::vector<Outcome> outcomes_being_reported_;
+  // The replies and error texts of `pending_outcomes_`, one after the other.
   ByteBuffer texts_;
   // Large texts have their own allocations. Each can then reuse the memory of the elements that its command
   // has removed, and is freed as soon as it has been reported.

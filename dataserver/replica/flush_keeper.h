@@ -39,10 +39,13 @@ class FlushKeeper {
 
  private:
   std::chrono::milliseconds keep_duration() const { return kept_history_.list().keep; }
+  // Returns true if a kept file was read recently, so that an undo-flush may be in progress.
   bool is_being_read() const { return clock_.turn_time() < protected_until_; }
+  // Decodes the records of the flushes that were found on disk at startup.
   void decode_new_records();
   void forget_flushes(const std::vector<bool>& is_removed);
   void forget_expired_flushes(UnixMs now);
+  // Forgets the least valuable flushes, so that at most limits::kKeptFlushesMax remain.
   void forget_surplus_flushes();
   void free_disk_space();
   void warn_cannot_undo(const FlushRecord& flush, std::string_view why) const;
@@ -50,15 +53,18 @@ class FlushKeeper {
 
   Clock& clock_;
   raft_io::Driver& driver_;
+  // The list of flushes that can be undone, with the snapshots and log files that undoing them needs.
   raft_io::KeptHistory& kept_history_;
   DiskGauge measure_disk_;
   std::vector<FlushRecord>
       flushes_;  // The record of each kept flush, in the order of the list in `kept_history_`.
   FlushStats stats_;
+  // Until this time, kept files are deleted only if disk space is short. See on_read().
   MonoTime protected_until_{};
   // When the kept files are next checked against their limits of size and number. They are checked earlier if
   // disk space is short.
   MonoTime next_check_at_{};
+  // The earliest time at which a full disk may cause more files to be deleted.
   MonoTime next_deletion_at_{};
 };
 

@@ -1,5 +1,6 @@
-// Decides which kept flushes a replica gives up first. An application that flushes routinely must neither
-// fill the disk nor displace the data of an accidental flush. The functions do no I/O.
+// A replica keeps files from which recent flushes can be undone. These functions decide which files it
+// deletes first. An application that flushes routinely must neither fill the disk nor displace the data of an
+// accidental flush. The functions do no I/O.
 #pragma once
 
 #include <chrono>
@@ -30,6 +31,7 @@ inline constexpr std::size_t kKeptFlushesMax = 2048;
 
 }  // namespace limits
 
+// How valuable it is to be able to undo a flush. The files of the lowest rank are deleted first.
 enum class FlushRank : std::uint8_t {
   kRoutine,
   // The newest flush of a database, or its newest flush with at least half as many keys as its largest.

@@ -44,6 +44,7 @@ class FlushWatch final : public FlushWitness, public DeletionWitness {
   ShardState& state_;
   BeforeFlush on_before_flush_;
   std::vector<FlushRecord> records_;
+  // The status changes of earlier flushes, which wait until their log entry is applied.
   std::vector<FlushMark> marks_;
 };
 

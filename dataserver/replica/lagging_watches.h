@@ -51,11 +51,15 @@ class LaggingWatches {
   // The hash of a key, and the command count at its WATCH.
   using Watch = std::pair<std::uint64_t, std::uint64_t>;
 
+  // Forgets all WATCHes if the term or the recording of changed keys has changed, or if there are too many.
   void forget_outdated_watches(const ChangedKeys::Moment& now, raft::Term term);
+  // Replaces the lagging command counts in `watched`, in which each key is followed by its state at WATCH.
   void correct_watch_states(std::span<std::string_view> watched, Database database);
   // Returns the true command count at the WATCH of `key` that the leader answered with `reported`.
   std::uint64_t find_true_count(std::uint64_t key, std::uint64_t reported);
 
+  // Identifies the recording of changed keys (ChangedKeys::Moment::era) to which the remembered WATCHes
+  // belong.
   std::uint64_t era_ = 0;
   raft::Term term_;
   // WATCHes before this command count are not in `unused_watches_`.

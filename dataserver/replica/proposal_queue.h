@@ -67,7 +67,8 @@ class ProposalQueue {
   void add_empty_batch();
 
   // --- removing from the queue ---
-  // Proposes everything that can be proposed now. Must not be called from a callback of the driver.
+  // Moves proposals from the queue into the log, until the queue is empty or its first proposal has to wait.
+  // Must not be called from a callback of the driver.
   void pump();
   // Ends the commands and entries that have waited for a whole deadline. Must be called periodically.
   void end_overdue();
@@ -78,20 +79,29 @@ class ProposalQueue {
   void give_up_batches();
   // Aborts the running script.
   void end_script();
+  // Stops all callbacks to `client`. Its commands are still executed.
   void forget(const ReplicaClient& client);
 
   // --- replies: see ReplyTaker ---
+  // Called before a batch is applied. Returns true if this leader has proposed the batch, and so wants its
+  // replies.
   bool is_own(const BatchHead& head);
+  // Ends the next command of the batch that is being applied, with this outcome.
   void take(CommandEnd end, std::string_view text, const Stamp& stamp = {}) {
     outcomes_.end(replying_batch_->commands[replies_taken_++], end, text, stamp);
   }
+  // Returns Call::noloop_client of the command that is being executed, or 0 if it is not known.
   std::uint64_t noloop_client() const;
 
   // --- state ---
+  // Returns true if any batch of commands is queued or has not been applied yet.
   bool has_batch() const;
   // Returns true if batches are being committed, but more slowly than commands arrive.
   bool has_backlog() const { return leads() && world_.clock.turn_time() < backlog_until_; }
+  // Returns true if a command that is submitted now joins a batch that the leader will execute before its
+  // commit.
   bool will_run_ahead() const { return open_batch_ != nullptr && open_batch_->runs_ahead; }
+  // Returns true while the leader executes a batch before its commit.
   bool is_running_ahead() const { return !queued_.empty() && queued_.front().is_running; }
   // Returns the size of all batches and entries that have not been applied yet.
   std::size_t bytes() const { return bytes_ + (open_batch_ == nullptr ? 0 : open_batch_->writer.bytes()); }
@@ -100,7 +110,9 @@ class ProposalQueue {
  private:
   // A batch of commands, or any other entry.
   struct Proposal {
+    // A random number that identifies the proposal. A batch carries it in its head.
     std::uint64_t origin = 0;
+    // When the proposal was queued.
     MonoTime since{};
     // The log entries into which the proposal is split. Empty while a batch still accepts commands, or is
     // being executed before its commit.
@@ -126,6 +138,7 @@ class ProposalQueue {
     bool is_running = false;
     // The term in which the batch began to run.
     raft::Term term;
+    // When the batch stopped accepting commands and was encoded for the log.
     MonoTime sealed_at{};
     UnixMs first_deadline = INT64_MAX;  // The earliest deadline of a stamped command.
 
@@ -141,36 +154,51 @@ class ProposalQueue {
   const raft::Core* core() const { return driver_.core(); }
   Proposal& begin_batch(Proposals::iterator before);
   void write_batch_head(Proposal& batch);
+  // Makes later commands start a new batch.
   void close_open_batch();
+  // Schedules a call of pump() for the end of this event-loop turn.
   void pump_at_turn_end();
+  // Returns true if the open batch should wait for more commands before it is proposed.
   bool should_keep_gathering();
 
   // Returns what the first proposal in the queue is waiting for, or an empty string if it can proceed.
   std::string_view why_front_waits() const;
+  // Returns true if the leader must execute the batch before its commit.
   bool must_run_ahead(const Proposal& batch) const;
+  // Returns true if another batch may be proposed although earlier batches may not be committed yet.
   bool may_overlap() const;
   void advance_first_proposal();
+  // Sets the batch's time and encodes the batch for the log. No command can join it afterwards.
   void seal(Proposal& batch);
   void split_into_entries(Proposal& proposal, const raft::Payload& payload);
   void propose_next_entry();
   void on_entry_ended(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end);
   void record_commit(const Proposal& batch);
 
+  // Executes the batch on the leader before the batch is proposed.
   void run_ahead(Proposal& batch);
+  // Called after each command of a batch that is executed before its commit. Wakes blocked clients.
   void after_command(RunningBatch& running, std::size_t position, std::string_view reply);
   void insert_into_running_batch(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
+  // Called when the leader has executed the first batch. `in_log` is the payload to propose for the batch.
   void on_ran_ahead(std::string in_log);
   // Tells the TenantTimeLimit which databases have commands that wait for the running script.
   void report_waiting_databases() const;
+  // Moves all commands after the first `executed` into a new batch, which is proposed next.
   void requeue_unexecuted(Proposal& batch, std::size_t executed);
 
   Proposal* find_proposal(std::uint64_t origin);
   // Removes the proposal from the queue, including its parts that have not been proposed yet.
   Proposal remove(Proposal& proposal);
+  // Removes a proposal that was not applied or whose outcome is unknown, and reports `end` to its clients.
   void fail(Proposal& proposal, CommandEnd end);
   void schedule_done_callback(Proposal& entry, bool is_applied);
+  // Returns true if commands were delayed since the last call because a server was busy, and not because a
+  // majority is missing.
   bool was_delayed_by_work();
   void drop_overdue_commands(Proposal& batch, MonoTime since);
+  // Lets the clients withdraw their queued commands, because a deadline has passed. See
+  // ReplicaClient::recall.
   void recall_late_commands(UnixMs time);
   // Rewrites an unsealed batch without the commands for which `keeps` returns false. `keeps` must end each of
   // these commands.
@@ -194,8 +222,7 @@ class ProposalQueue {
   Proposal* open_batch_ = nullptr;
   // The size of the proposals in both lists, except `open_batch_`.
   std::size_t bytes_ = 0;
-  // The total size of the log entries that have been passed to the Raft driver, and whose outcome is still
-  // open.
+  // The total size of the log entries that have been passed to the Raft driver, and have not ended yet.
   std::size_t proposed_bytes_ = 0;
   // The batch that is being applied, and whose replies take() receives.
   Proposal* replying_batch_ = nullptr;
@@ -205,9 +232,11 @@ class ProposalQueue {
   // two of its commands.
   RunningBatch* batch_for_insertions_ = nullptr;
 
+  // Decides whether batches may overlap.
   BatchPace pace_;
   // Retries pump() when the queue waits for something that no callback reports.
   std::unique_ptr<Timer> retry_timer_;
+  // True while pump() is on the call stack.
   bool is_pumping_ = false;
   bool is_pump_scheduled_ = false;
   // True while `open_batch_` waits for the end of this event-loop turn, or for more commands.
@@ -224,6 +253,7 @@ class ProposalQueue {
   // When commands were last delayed by work (see was_delayed_by_work). Deadlines count from this time at the
   // earliest.
   MonoTime delayed_by_work_at_{};
+  // has_backlog() returns true until this time.
   MonoTime backlog_until_{};
   Guard guard_;
 };

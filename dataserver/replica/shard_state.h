@@ -83,8 +83,9 @@ class ShardState {
     records_.set_level(level);
   }
 
-  // Returns the limit on the replies to new writes if a peer needs a lower limit than this server, and
-  // otherwise 0. The value is not replicated. Instead, a leader writes it into each batch.
+  // Returns the largest reply that every connected proxy and server accepts, or 0 if they all accept this
+  // server's own limit. The replies to new writes must stay within this size. The value is not replicated.
+  // Instead, a leader writes it into each batch.
   std::size_t peer_reply_bytes_max() const { return peer_reply_bytes_max_; }
   void set_peer_reply_bytes_max(std::size_t bytes) { peer_reply_bytes_max_ = bytes; }
 
@@ -93,6 +94,7 @@ class ShardState {
   void set_subscribers(const SubscriberCounter* subscribers) { subscribers_ = subscribers; }
 
   Store& store() const { return store_; }
+  // Returns the state of the shard's slot migrations.
   SlotMoves& moves() { return moves_; }
   const SlotMoves& moves() const { return moves_; }
   // Returns the replies that are stored for retries. A cache stores only records of flushes here.
@@ -100,12 +102,15 @@ class ShardState {
   const ReplyRecords& records() const { return records_; }
   SlotLocks& locks() { return locks_; }
   const SlotLocks& locks() const { return locks_; }
+  // Returns the record of recently changed keys, which WATCH uses.
   ChangedKeys& changed_keys() { return changed_keys_; }
   FunctionLibraries& functions() { return functions_; }
+  // Returns the object that applies restores and imports.
   ShardLoader& loader() { return loader_; }
   // Returns how many commands of restores and imports have changed keys in this process. The count is not
   // replicated.
   std::uint64_t load_commands() const { return load_commands_; }
+  // Returns the record of which archives still need the shard's log.
   ArchiveClaims& claims() { return claims_; }
   const ArchiveClaims& claims() const { return claims_; }
 
@@ -120,26 +125,33 @@ class ShardState {
   // Encodes the state that a cache's backup holds in addition to its keys. Returns an empty string if there
   // is no such state. If `log_time` is given, the keys that are arriving from other shards are included.
   std::string encode_cache_state(std::optional<UnixMs> log_time = std::nullopt) const;
+  // Returns true if `state` comes from encode_cache_state(), and not from a replica's snapshot.
   static bool is_cache_state(std::string_view state) { return state.empty() || state.front() == 0; }
   // Must be called before the keys are loaded. If `log_time` is not given, the keys that were arriving are
   // left out. Returns false if the bytes are malformed. Precondition: is_cache_state(state).
   bool decode_cache_state(std::string_view state, std::optional<UnixMs> log_time = std::nullopt);
 
  private:
+  // Executes the commands that execute() cannot pass straight to their handler: internal commands, split
+  // commands, and all commands during a restore or import.
   void execute_slow_path(const CommandRow& row, CommandContext& context, const Stamp* shared);
 
   Store& store_;
   ReleaseLevel level_;
+  // The replies that are stored for retries.
   ReplyRecords records_{store_.memory_limits()};
+  // The state of the shard's slot migrations.
   SlotMoves moves_{store_};
   ChangedKeys changed_keys_{store_};
   FunctionLibraries functions_;
   ShardLoader loader_{store_};
+  // Records which archives still need the shard's log.
   ArchiveClaims claims_;
   SlotLocks locks_{store_};
   UnixMs archive_time_ = std::numeric_limits<UnixMs>::max();
   std::size_t peer_reply_bytes_max_ = 0;
   const SubscriberCounter* subscribers_ = nullptr;
+  // The number of commands of restores and imports that have changed keys in this process.
   std::uint64_t load_commands_ = 0;
   // A buffer for the positions of a command's keys, which is reused between calls.
   std::vector<std::uint32_t> key_positions_;

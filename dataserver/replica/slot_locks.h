@@ -38,6 +38,7 @@ class SlotLocks {
   explicit SlotLocks(Store& store) : store_(store) {}
 
   // --- locks, by attempt ---
+  // Returns true if any slot is locked.
   bool any() const { return !state_.locks.empty(); }
   const Locks& locks() const { return state_.locks; }
   // Returns when the slot was locked, or nullopt if it is not locked.
@@ -62,6 +63,7 @@ class SlotLocks {
     is_ahead_ = is_ahead;
     committed_ahead_.clear();
   }
+  // Stores the outcome of a committed transaction until forget() is called.
   void commit(TransactionOutcome outcome);
   // Removes and returns the outcome of the transaction with the id `attempt`. Returns null if it had no
   // outcome.
@@ -76,6 +78,8 @@ class SlotLocks {
   // Returns how many bytes of limits::kept_transaction_replies_bytes_max are unused. keep_reply() does not
   // check the limit, so its caller must.
   std::size_t free_reply_bytes() const;
+  // Stores the reply to the work that was executed under the lock `token`, so that a repeated UNLOCK gets the
+  // same reply.
   void keep_reply(std::uint64_t token, std::string_view reply, UnixMs now);
   // Returns null if no reply is kept for the token.
   const std::string* reply_of(std::uint64_t token) const;
@@ -109,6 +113,7 @@ class SlotLocks {
 
  private:
   struct KeptReply {
+    // The reply is dropped after this time.
     UnixMs until = 0;
     std::string text;
   };

@@ -47,16 +47,16 @@ inline constexpr std::uint64_t kGrowthPerWordBytes = 64;
 // A coordinating shard executes no further transaction while the results that it has not committed yet hold
 // this much memory.
 inline constexpr std::size_t kDecidedBytesMax = 16 * kMiB;
-// New transactions wait while the committed, but unfinished, transactions at their coordinating shard hold
-// this much memory.
+// A coordinating shard stores each committed transaction until all shards have executed it. New transactions
+// wait while the stored transactions use this much memory.
 inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 
 // A shard keeps its replies to a transaction until the coordinating shard no longer needs them, within these
 // limits of time and size. After this time, the client has given up.
 inline constexpr std::chrono::milliseconds kPartReplyTime = std::chrono::seconds(30);
 inline constinit Knob kept_transaction_replies_bytes_max = 64 * kMiB;
-// Replies with popped elements may exceed kept_transaction_replies_bytes_max, up to this size, which a
-// snapshot's header can still hold safely.
+// A reply with popped elements is the only copy of these elements. So such replies may exceed
+// kept_transaction_replies_bytes_max, up to this size. A snapshot's header can still hold that much.
 inline constexpr std::size_t kPoppedRepliesBytesMax = 512 * kMiB;
 // A shard's replies to a group of transactions that share their locks are fetched in pages of this size. Each
 // additional page costs a commit.
@@ -93,7 +93,8 @@ inline constexpr auto kPollAfter = std::chrono::milliseconds(100);
 inline constexpr auto kPollTimeout = std::chrono::milliseconds(150);
 inline constexpr auto kPollRoundTripMax = std::chrono::milliseconds(400);
 inline constexpr auto kPollTick = std::chrono::milliseconds(25);
-// Whatever has held up a transaction counts as gone if the transaction has not met it again for this long.
+// A transaction remembers why it last had to wait. It forgets that reason if the same problem has not
+// occurred again for this long.
 inline constexpr auto kObstacleTime = std::chrono::milliseconds(500);
 
 // When a lock reaches this age, its shard asks the coordinating shard whether the transaction is over. A

@@ -34,9 +34,11 @@ inline constexpr std::size_t kStepBodyArgument = 3;
 // Identifies the transaction that holds a lock, the shard that coordinates it, and the slots that it has
 // locked.
 struct LockClaim {
+  // Identifies this try at the transaction. A retry gets a new id.
   Id128 attempt;
   // The id of the shard that coordinates the transaction.
   Id128 home;
+  // The slot of the coordinating shard under which the transaction's outcome is stored.
   Slot home_slot;
   TopologyVersion version;  // A topology version that contains the coordinating shard.
   std::vector<Slot> slots;
@@ -73,12 +75,14 @@ struct TransactionOutcome {
   // Refers to a shard on which one of the transactions has keys.
   struct Share {
     std::size_t part = 0;  // The index of the shard in `parts`.
+    // False if this transaction has nothing to execute at the shard.
     bool has_work = false;
     bool operator==(const Share&) const = default;
   };
   struct Member {
     Slot home_slot;
     Stamp stamp;  // The stamp of the client's command.
+    // True if the client has chosen the stamp with CLIENT STAMP, and false if a proxy has chosen it.
     bool is_clients_stamp = false;
     // Describes how the replies of the shards are combined into the client's reply. If `shares` is empty,
     // this is the reply itself.
@@ -99,9 +103,9 @@ struct TransactionOutcome {
   std::optional<std::size_t> member_with(const Stamp& stamp) const;
 };
 
-// In CommitStep, UnlockStep and ForgetStep, `not_before` is a timestamp (ReplicatedStore::archive_time) that
-// the shard's log must have reached before the request takes effect. This keeps point-in-time restores
-// consistent across shards.
+// Asks the coordinating shard to commit a transaction. In CommitStep, UnlockStep and ForgetStep, `not_before`
+// is a timestamp (ReplicatedStore::archive_time). The request takes effect only after the shard's log has
+// reached that time, which keeps point-in-time restores consistent across shards.
 struct CommitStep {
   UnixMs not_before = 0;
   // True if the transaction is refused. No shard then has work to do, and the stamp may be used again.
@@ -150,6 +154,7 @@ struct ReserveStep {
 struct CopyStep {
   Id128 attempt;
   std::uint64_t token = 0;
+  // The index of the page to return.
   std::uint64_t page = 0;
   // The keys to copy. Only the request for page 0 names keys.
   std::vector<std::string> keys;
@@ -214,14 +219,18 @@ enum class StepFailure : std::uint8_t {
   kPermanent,
 };
 
+// The size of a key that a LOCK request has asked about. See LockRequest::measured.
 struct MeasuredKey {
   std::uint64_t bytes = 0;
   // The average size of an element. For a string or a packed collection, this is the whole size.
   std::uint64_t element_bytes = 0;
 };
 
+// The size of a key that a transaction wants to copy from another shard.
 struct CopySize {
   std::uint64_t bytes = 0;  // The size is 0 if the key does not exist.
+  // True if a small placeholder can replace the value, provided that the transaction overwrites the key
+  // without reading it.
   bool has_stand_in = false;
 };
 
@@ -250,6 +259,7 @@ struct StepAnswer {
   std::uint64_t step_bytes_max = 0;
   // The copied keys as a KeyBundle. For COPY, the requested page of the bundle.
   std::string copies;
+  // The replies to the reads in LockRequest::probes.
   std::vector<std::string> probe_replies;
 
   // The next three fields are sent from kLevelOfExactCopies on.
@@ -270,6 +280,7 @@ struct StepAnswer {
   std::vector<Slot> missing;
   // The slots that could not be locked, and whose current locks are older than --deadline.
   std::vector<Slot> stuck;
+  // The size of each key in LockRequest::measured.
   std::vector<MeasuredKey> sizes;
   // The number of bytes that are available for the replies of all transactions of the group.
   std::uint64_t reply_room_bytes = 0;

@@ -17,7 +17,9 @@ class AdminCommands {
     // Returns why this replica has not caught up with its shard yet. Returns an empty string if the replica
     // has caught up, or if the shard is a cache.
     virtual std::string why_not_caught_up() const = 0;
+    // Collects the statistics and client lists that `needs` asks for.
     virtual WorkerSnapshot snapshot(const ServerNeeds& needs) = 0;
+    // Carries out what a command has requested for other clients or for the server, such as closing clients.
     virtual void apply(const ServerEffects& effects) = 0;
     // Asks another server to join this shard. Precondition: the shard is durable.
     virtual void invite(const Address& invitee, std::function<void(const Result<void>&)> done) = 0;
@@ -27,6 +29,7 @@ class AdminCommands {
     Args args;
     ClientState& client;
     ReplyStream& replies;
+    // Forwards the client's commands to other servers.
     ForwardingClient& cluster;
     const Guard& guard;  // Expires when the client's session is destroyed.
   };
@@ -52,6 +55,7 @@ class AdminCommands {
   void answer_events(const Request& request) const;
   void answer_ready(const Request& request) const;
   void execute_backup(const Request& request);
+  // Executes the subcommands of MEMBER, which list and change the shard's replicas.
   void execute_member(const Request& request);
   void execute_cluster(const Request& request);
 

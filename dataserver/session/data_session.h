@@ -60,6 +60,8 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
 
   void execute_on_keys(const CommandRow& row, Args args);
   void execute_on_keyspace(const CommandRow& row, Args args);
+  // Answers a PUBLISH at once if the message has no subscriber. Returns false if the message has to be
+  // forwarded.
   bool answer_if_no_receiver(const CommandRow& row, Args args);
   void execute_about_server(const CommandRow& row, Args args);
   Call make_call(const CommandRow& row, Args args, Database database) const {
@@ -76,14 +78,18 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   }
   void execute_locally(Call& call);
   void run_script(const Call& call);
+  // Returns true if a follower may answer the command from its own keys, which may be stale.
   bool may_answer_as_follower(const CommandRow& row) const;
+  // Returns true if a command can be executed here without overtaking a forwarded command of this client.
   bool nothing_to_overtake();
+  // Returns true if the command might have to be forwarded instead of being executed here.
   bool may_be_forwarded(const CommandRow& row);
   bool is_push_after_forwarded(const CommandRow& row) const;
   void forward(const CommandRow& row, Args args);
   // Forwards a command as soon as the replica has answered all earlier commands of this client.
   void forward_in_order(const Call& call);
   void forward_returned_commands();
+  // Replies with -MOVED and the address of the slot's leader.
   void redirect(Slot slot);
   void reply_with_failure(Ticket ticket, CommandEnd end, std::string_view text);
 
@@ -97,13 +103,14 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   AdminCommands& admin_;
   DataSessionHost& host_;
   const bool allows_stale_reads_;  // True if the server runs with --reads local.
+  // Forwards this client's commands to the leaders of their shards.
   ForwardingClient cluster_;
   // True if a forwarded command that is still in flight may touch this server's slots.
   bool own_slots_in_pipeline_ = false;
   // True if the next command had to wait for the replica's replies, because the command publishes a message,
   // names several keys or pushes an element.
   bool has_held_command_ = false;
-  // The topology version at the time when the forwarding pipeline was last idle.
+  // The topology version at the last time when this client had no forwarded command in flight.
   TopologyVersion pipeline_version_;
   // The number of commands that were submitted to the replica and have not been answered yet.
   std::size_t submitted_count_ = 0;
@@ -117,6 +124,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
     Stamp stamp;
   };
   std::vector<ReturnedCommand> returned_commands_;
+  // Makes reads wait until this server has confirmed that it is still the leader.
   ReadGate read_gate_;
   Guard guard_;
 };

@@ -41,7 +41,7 @@ class EndedSeries {
 
   // Keyed by Command::client and Command::series.
   std::map<std::pair<std::uint64_t, std::uint32_t>, ReturnedRange> ended_;
-  // The request number at which forget_old_series() is next called.
+  // The request number at which old entries are next removed from `ended_`.
   std::uint64_t next_cleanup_at_ = 0;
 };
 

@@ -26,6 +26,7 @@ class ForwardingClient final : public ClusterClient {
            (placement_.topology().current() == nullptr && placement_.ownership().count() == 0 &&
             !forwarder_.can_forward());
   }
+  // Replies with an error that says why this server has no topology yet.
   void answer_no_topology();
   void answer_no_leader() { replies().error(why_no_leader()); }
   std::string why_no_leader() const;

@@ -38,6 +38,7 @@ class HeldMemory {
   void remove(ClientKey client, std::uint64_t request);
 
  private:
+  // The blocking commands and subscriptions of one client, and their total size.
   struct Client {
     std::size_t bytes = 0;
     std::map<std::uint64_t, std::size_t> requests;  // Maps a request's number to its size in bytes.
@@ -46,6 +47,7 @@ class HeldMemory {
 
   const std::size_t bytes_max_;
   BufferMemory::Reservation reserved_memory_;
+  // Ends a request that was evicted for lack of memory.
   Evict evict_;
   std::map<ClientKey, Client> clients_;
   std::set<std::pair<std::size_t, ClientKey>>

@@ -16,8 +16,10 @@ namespace ringhold {
 
 class LinkLoad {
  public:
+  // The state of the link at one tick.
   struct Sample {
     bool has_input = false;  // True if there is unprocessed input, such as an incomplete frame.
+    // True if links are paused until unsent replies have left.
     bool awaits_memory = false;
   };
 
@@ -32,6 +34,7 @@ class LinkLoad {
     busy_ticks_ <<= 1;
     busy_ticks_[0] = is_receiving || now.awaits_memory;
   }
+  // Returns true if the link was receiving or waiting for memory in at least half of the recent ticks.
   bool is_saturated() const { return busy_ticks_.count() >= busy_ticks_.size() / 2; }
 
  private:
@@ -43,6 +46,7 @@ class LinkLoad {
   int grace_ticks_ = 0;
   // True if there was unprocessed input at the previous tick.
   bool had_input_ = false;
+  // True if input has arrived since the previous tick.
   bool has_received_ = false;
 };
 

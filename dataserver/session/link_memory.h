@@ -36,6 +36,7 @@ class LinkMemory {
   bool has_paused_links() const { return !paused_links_.empty(); }
 
  private:
+  // Returns true if the unsent replies of all links fit into their share of the memory.
   bool has_room_for_replies();
   void resume_paused_links();
 
@@ -55,9 +56,11 @@ class LinkMemory {
 class LinkMemory::Link {
  public:
   struct Hooks {
+    // Lets a paused link execute commands again.
     std::function<void()> resume;
     // Cancels a request for lack of memory.
     std::function<void(std::uint64_t request)> evict;
+    // Answers a command whose frame is skipped for lack of memory.
     std::function<void(const CommandMessage& command, std::string_view reply)> refuse;
   };
 
@@ -107,6 +110,8 @@ class LinkMemory::Link {
  private:
   friend class LinkMemory;
 
+  // Pauses the link if unsent replies fill their share of the memory, or if other links are waiting. Returns
+  // true if the link is paused.
   bool pause_if_needed();
   void start_stall_timer();
   void close_if_stalled();
@@ -115,6 +120,7 @@ class LinkMemory::Link {
   const std::uint64_t id_;
   Stream& stream_;
   const Hooks hooks_;
+  // Decides whether a large incoming frame is received, delayed or skipped.
   FrameGate gate_;
   // The subscriptions that have missed a message and must be ended.
   std::set<std::uint64_t> subscriptions_to_end_;
@@ -124,7 +130,9 @@ class LinkMemory::Link {
   std::size_t input_generation_ = 0;
   std::size_t input_bytes_ = 0;
   std::size_t unsent_bytes_ = 0;
+  // True while the link is in LinkMemory::paused_links_.
   bool is_paused_ = false;
+  // True if the link has just been resumed, and so need not queue behind the other paused links.
   bool may_pass_paused_links_ = false;
   Guard guard_;
 };

@@ -24,18 +24,23 @@ namespace ringhold {
 
 struct OpenRequest {
   enum class Stage : std::uint8_t { kFree, kRunning, kHeld, kAwaitsLocks, kAwaitsTime };
+  // A copy of a request that will be executed later.
   struct Copy {
     CommandMessage message;  // The request. Its arguments are a view of `arguments` below.
     std::string arguments;
+    // The request's place in the LockGate's queue, if it waits for a locked slot.
     LockGate::Ticket ticket = 0;
     bool is_announced = false;  // True if the sender has been told that the command waits (kWaits).
     std::size_t bytes() const { return arguments.size() + LockGate::kWaiterBytes; }
   };
 
   std::uint64_t number = 0;  // The number that the sender has given to the request.
+  // The id of the client at the proxy or server that has sent the request.
   std::uint64_t client = 0;
   const CommandRow* row = nullptr;
+  // When the request was added to the table.
   MonoTime since{};
+  // The version of the topology by which the sender has routed the request.
   TopologyVersion version;
   TenantId tenant = kNoTenant;
   Stage stage = Stage::kFree;
@@ -48,6 +53,7 @@ struct OpenRequest {
   bool may_end_series = false;
   // The status to send if the log reports that the request has missed its deadline.
   ReplyStatus late_status = ReplyStatus::kTooLate;
+  // The number that the sender gives to consecutive commands of one client. See EndedSeries.
   std::uint32_t series = 0;
   std::unique_ptr<Copy> copy;  // Null unless the request will be resumed.
 };
@@ -67,6 +73,7 @@ class OpenRequests {
                Session& session)
       : world_(world), locks_(locks), holders_(holders), memory_(memory), session_(session) {}
 
+  // Adds a request that is being executed, and whose reply will come later.
   Handle start(const CommandMessage& message, const Call& call);
   // Adds a blocking command, subscription or WAIT. Returns the object to which the caller must pass the
   // request, or null if there is no memory for the request.
@@ -84,7 +91,9 @@ class OpenRequests {
   // Returns true if the link has to stay open because a request still needs its reply.
   bool owes_replies() const { return owed_replies_ > 0; }
 
+  // Sets the status to send if the log reports that the request has missed its deadline.
   void set_late_status(Handle handle, ReplyStatus status) { table_[handle].late_status = status; }
+  // Removes the request from the table, and lets the session execute it from its copy.
   void resume(Handle handle, bool is_late = false) { session_.on_resumed(remove_request(handle), is_late); }
   void finish(Handle handle, ReplyStatus status, std::string_view reply) {
     session_.on_finished(remove_request(handle), status, reply);
@@ -108,6 +117,7 @@ class OpenRequests {
 
   const World& world_;
   LockGate& locks_;
+  // The objects that hold blocking commands, subscriptions and WAIT commands.
   const RequestHolders holders_;
   LinkMemory::Link& memory_;
   Session& session_;
@@ -115,8 +125,10 @@ class OpenRequests {
   std::vector<Handle> free_handles_;
   // Maps the number of each request that can be cancelled to its handle.
   std::map<std::uint64_t, Handle> cancellable_;
+  // The number of requests that must be answered before the link may close.
   std::size_t owed_replies_ = 0;
-  std::unique_ptr<HeldMessages> delayed_publishes_;  // Null until a PUBLISH has to wait.
+  // The PUBLISH commands that wait for subscribers to find this server. Null until one has to wait.
+  std::unique_ptr<HeldMessages> delayed_publishes_;
 };
 
 }  // namespace ringhold

@@ -28,6 +28,7 @@ class SlotImporter;
 class SlotMigrator;
 struct ProcessState;
 
+// The state of one connection from a proxy or another data server.
 struct PeerConnection {
   bool is_open() const { return !is_closing && !is_gone; }
   // Logs the reason, sends it to the peer, and closes the connection.
@@ -36,19 +37,25 @@ struct PeerConnection {
   std::unique_ptr<Stream> stream;
   // Identifies the peer in the slow log. The name comes from the Hello message.
   ClientState client;
+  // Identifies the peer's link to this server. The id stays the same when the peer reconnects.
   std::uint64_t link = 0;
+  // Grows each time that the peer reconnects. A new connection aborts the older connections of its link.
   std::uint64_t link_generation = 0;
   // The peer's level. Check it before sending anything that older releases do not understand.
   ReleaseLevel level = kFirstLevel;
   // The topology version that the peer has last reported.
   TopologyVersion known_version;
+  // The version of the last topology that was sent to the peer.
   TopologyVersion last_sent_version;
   std::uint64_t reply_bytes_max = 0;  // See HelloMessage::reply_bytes_max.
+  // Detects that commands are queuing on this connection.
   LinkLoad load;
+  // True once the peer's Hello message has been accepted.
   bool has_greeted = false;
   // True once it has been logged that the peer's release is too old to join the shard.
   bool is_too_old = false;
   bool is_closing = false;
+  // True once the connection has closed.
   bool is_gone = false;
   Guard guard;
 };
@@ -95,7 +102,9 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const TransferMessage& transfer);
   void on_message(PeerConnection& peer, const DrainMessage& drain);
   void on_message(PeerConnection& peer, const LeaderZonesMessage& message);
+  // Limits the replies of new writes to the size that the peer with the least memory accepts.
   void update_reply_size_limit();
+  // Returns the server's machine, zone, disk space and ability to lead, for a Pong.
   SiteFigures site_stats(ReleaseLevel peer_level, bool with_disk) const;
   // Calls `write` for each open peer that has completed the handshake, and flushes the peer's stream.
   template <typename Write>
@@ -117,6 +126,7 @@ class PeerControl final : public ShardObserver {
   // The state that was last reported to the peers. The first value is true if commands on keys are refused
   // (BUSY). The second value is true if commands that need memory are refused (OOM).
   std::pair<bool, bool> reported_refusals_{};
+  // True if an operator is draining this server, so that it must not become a leader.
   bool is_draining_ = false;
 };
 

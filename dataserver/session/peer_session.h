@@ -42,6 +42,7 @@ class PeerSession final : private StreamHandler,
     Backpressure& backpressure;
     BlockedClients& blocked;
     ChannelRegistry& channels;
+    // Holds WAIT commands until enough followers have acknowledged the log.
     HeldRequests& acks;
     Coordinator& coordinator;
     PeerControl& control;
@@ -92,15 +93,24 @@ class PeerSession final : private StreamHandler,
   void forget_requests();
 
   // --- peer_routing.cpp ---
+  // Finds the call's keys, and checks that the command has reached the right server in time. If a check
+  // fails, writes the reply and returns false.
   bool check_routing(const CommandMessage& message, Call& call);
+  // If this command or an earlier command of its client has missed its deadline, sends the command back
+  // unexecuted and returns true. See EndedSeries.
   bool send_back_if_series_ended(const CommandMessage& message, bool is_late);
   bool recall(std::uint64_t handle, bool is_late) override;
+  // Returns true if a command with this deadline is late, or was sent together with a late command.
   bool is_overdue(UnixMs deadline);
+  // Returns true if the users have changed since topology `version`, so the sender must authorise its command
+  // again.
   bool has_outdated_users(TopologyVersion version);
   bool is_own_shard(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
+  // Returns true if this server may execute a command on all keys, such as SCAN, as the sender has routed it.
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
   bool still_serves_keys(const CommandMessage& message, const Call& call);
+  // Returns true if the store holds exactly the slots that topology `version` assigns to this shard.
   bool has_exactly_slots_of(TopologyVersion version);
 
   // --- peer_commands.cpp ---
@@ -117,8 +127,11 @@ class PeerSession final : private StreamHandler,
   // false if the caller should dispatch the command now. In that case, if `call` was wrapped in the internal
   // command ATOMIC, it is replaced by the wrapped command.
   bool divert_for_transactions(const CommandMessage& message, Call& call);
+  // Dispatches a script that returns popped elements to their key. Returns false, and does nothing, for any
+  // other script.
   bool dispatch_put_back(const CommandMessage& message, const Call& call);
   void begin_cross_shard_transaction(const CommandMessage& message, Call& call);
+  // Executes the command now, and writes its reply directly into the output.
   void answer(std::uint64_t request, const Call& call);
   // Answers a write without the log if the write changes nothing. Returns false if it must still be
   // submitted.
@@ -131,11 +144,16 @@ class PeerSession final : private StreamHandler,
   // `reply` is encoded in RESP, whereas `error` is plain text.
   void write_refusal(const CommandMessage& message, std::string_view reply);
   void write_error(const CommandMessage& message, std::string_view error);
+  // Makes a blocking command, a subscription or a WAIT command wait at this server.
   void hold(const CommandMessage& message, const Call& call, bool is_announced);
+  // Returns true if a blocking command may begin to wait, and may time out, while a transaction has locked
+  // its keys.
   bool may_block_while_locked(const Call& call);
+  // Adds the request to `requests_`, and returns the function that sends its reply.
   std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
   // Sends the reply to an executed request, after any Pub/Sub messages that the request has published.
   void finish_executed(std::uint64_t handle, std::string_view reply);
+  // Delays the reply to a script or transaction until the messages that it has published are delivered.
   void finish_after_messages(std::uint64_t handle, std::string_view reply);
   void on_end(std::uint64_t handle, CommandEnd end, std::string_view text, const Stamp& stamp) override;
   void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) override {
@@ -155,13 +173,15 @@ class PeerSession final : private StreamHandler,
   ProcessState& process_ = parts_.process;
   std::function<void()> on_closed_;
   FrameParser parser_;
+  // Decodes the commands in the input, several at a time.
   CommandReader commands_;
   ReplyFrames replies_{stream_.output()};
   // The newest topology version with which a command on this link was sent.
   TopologyVersion sent_version_;
   // The Raft term with which the latest commands on this link were sent.
   std::uint64_t sent_term_ = 0;
-  // The clients that have had a command refused under `sent_version_`. See serves_keys().
+  // The clients with a command that was sent back because this server does not serve its slots. Their later
+  // commands are sent back, too, until the sender uses a newer topology.
   std::set<std::uint64_t> refused_clients_;
   // The number of input bytes that have been handled.
   std::uint64_t consumed_bytes_ = 0;
@@ -169,10 +189,13 @@ class PeerSession final : private StreamHandler,
   std::uint64_t final_input_position_ = 0;
   // An upper bound on the total size of the invalidations that are still unsent.
   std::size_t invalidation_bytes_ = 0;
-  // Commands that were sent with an older topology version than this are sent back.
+  // Commands that were authorised with an older topology than this are sent back, because the users have
+  // changed since.
   TopologyVersion min_users_version_;
+  // The earliest time at which `min_users_version_` may be raised again.
   MonoTime next_users_check_at_{};
-  // The deadline of the first command in the most recent late burst. See is_overdue().
+  // The deadline of the last command that arrived too late. Commands with nearly the same deadline are sent
+  // back, too, so that they cannot overtake it.
   UnixMs missed_deadline_ = 0;
   LinkMemory::Link memory_{
       process_.links,
@@ -184,15 +207,20 @@ class PeerSession final : private StreamHandler,
   OpenRequests requests_;
   EndedSeries ended_series_;
   RefusedWrites refused_writes_{shard_};
+  // Makes reads wait until this server has confirmed that it is still the leader.
   ReadGate read_gate_{world_.scheduler, [this] { resume(); }};
   CommandTimer command_timer_{world_.clock, process_.stats, process_.slowlog};
+  // Closes a connection that is being replaced, if unanswered transactions would keep it open.
   std::unique_ptr<Timer> renewal_timer_;
   std::unique_ptr<Timer> busy_timer_;  // Null until a command has had to wait for a script.
+  // When input last arrived, measured by Clock::listening_time.
   MonoTime received_at_{};
   // True while the session has used up its time slice, and waits for a later event-loop turn (TurnShare).
   bool awaits_time_slice_ = false;
   // True if take() has handed the memory of the current frame to a new owner.
   bool is_frame_memory_taken_ = false;
+  // True once finish() has been called. The session then answers the commands that it has received, and
+  // closes.
   bool is_finishing_ = false;
   // True if the link has carried two-phase commit requests of transactions across shards.
   bool carries_transactions_ = false;

@@ -24,19 +24,26 @@ struct ProcessState {
 
   ServerStats stats;
   Slowlog slowlog;
+  // Divides the time of each event-loop turn among the connections.
   TurnShare turns;
   AuditLog audit;
   AclLog acl_log;
+  // Counts the clients and the command rate of each tenant.
   TenantMeters meters;
   UserDirectory users;
+  // The state of CLIENT PAUSE.
   Pause pause;
+  // The operations that have been waiting for a long time.
   WaitWatch waits;
+  // A sample of the keys that recent commands have used.
   KeySample key_sample;
   ConfigTable config;
   LeaderZones leader_zones;
   ClusterReplyCache cluster_replies;
   ProcessFacts facts;
+  // Limits the memory of the links from proxies and other servers.
   LinkMemory links;
+  // The CPU time and the memory of the process.
   UsageGauge usage;
   // How far backups had read this server's snapshots at the last tick. See ArchiveCommands::progress.
   std::optional<CopyProgress> copy;

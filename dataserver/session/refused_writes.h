@@ -4,7 +4,8 @@
 // If the link breaks before a refusal arrives, the sender repeats the write, and the reason for the refusal
 // may be gone by then. The repeated write must not take effect after a later command that was executed in the
 // meantime. So just before the link's next command enters the log, each refusal is logged as the reply to its
-// stamp. The refusal itself is sent at once, and it needs no log entry if the sender acknowledges it first.
+// stamp. The refusal itself is sent at once, and it needs no log entry if the sender confirms its receipt
+// before then.
 //
 // Each PeerSession owns one instance.
 #pragma once
@@ -50,6 +51,7 @@ class RefusedWrites final : private ReplicaClient {
   static bool is_acknowledged(const Refusal& refusal, const Stamp& later);
   void push(Refusal refusal);
   Refusal pop();
+  // Returns true if this server still serves the key's slot.
   bool is_slot_served(const NamedKey& key) const;
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
@@ -58,6 +60,7 @@ class RefusedWrites final : private ReplicaClient {
   std::deque<Refusal> refusals_;
   // The total size of the replies whose Refusal::key is set.
   std::size_t large_reply_bytes_ = 0;
+  // The number of refusals that were submitted to the log and have not ended yet.
   std::size_t submitted_count_ = 0;
 };
 

@@ -40,6 +40,7 @@ class ServerEvents final : public EventSink {
 
   // Returns false if the message is malformed.
   bool on_message(PeerConnection& peer, const EventsMessage& message);
+  // Sends the new events to the connected proxies without the usual delay.
   void send_now() { exchange_.send_now(); }
   void send_now(const PeerConnection& peer) { exchange_.send_now(&peer); }
   void remove(const PeerConnection& peer) { exchange_.remove(&peer); }
@@ -53,10 +54,12 @@ class ServerEvents final : public EventSink {
   World world_;
   LocalShard& shard_;
   events::EventLog log_{world_};
+  // Exchanges events with the connected proxies.
   events::EventExchange exchange_{world_, log_};
   std::unique_ptr<events::EventFile> file_;
+  // The last term for which an event has reported this server as the leader.
   std::uint64_t recorded_term_ = 0;
-  // The id of the last event that reported the period which a continuous backup covers.
+  // The id of the last event that reported from which time a continuous backup can restore.
   std::uint64_t recorded_period_ = 0;
   // The last recorded state of each restore or import, keyed by LoadSpec::run.
   std::map<std::uint64_t, std::string_view> job_states_;

@@ -20,6 +20,7 @@ class ServerInfo {
   struct Snapshot {
     StoreFigures store;
     ClusterFigures cluster;
+    // Additional fields for INFO, as pairs of a name and a value.
     std::vector<std::pair<std::string, std::string>> extra;
     BackupState backup;
     ReplicationFigures replication;
@@ -53,6 +54,7 @@ class ServerInfo {
   bool is_alive(const raft::Progress& follower) const;
   StoreFigures store_info() const;
   BackupState backup_state() const;
+  // Returns the state of the shard's backups to archives.
   ArchiveStatus archive() const;
   ReplicationFigures replication_info() const;
   ReplicaStatus replica_status(const raft::Member& member) const;

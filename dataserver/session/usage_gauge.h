@@ -43,6 +43,7 @@ class UsageGauge {
 
  private:
   std::optional<ServerUsage> usage_;
+  // The total CPU time of the process at the last sample.
   double cpu_seconds_ = 0;
   MonoTime sampled_at_{};
 };

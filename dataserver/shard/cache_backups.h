@@ -70,6 +70,7 @@ class CacheBackups final : public ShardBackups {
   // migration or a restore, or to replace a journal that is too large or has failed.
   bool is_due_early() const;
   Result<void> apply_header(const BackupHeader& header);
+  // Writes backups until the file contains the first `changes` changes of the store, and then calls `done`.
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
   void save_final_backup(const std::function<void()>& done);
 
@@ -80,6 +81,7 @@ class CacheBackups final : public ShardBackups {
   // Declared before the journal and the job, so that the lock is released after they have stopped writing.
   std::unique_ptr<FileLock> lock_;
   CacheJournal journal_;
+  // Writes the backups. Null until restore() has succeeded.
   std::unique_ptr<BackupJob> job_;
   std::unique_ptr<Timer> interval_timer_;
   std::unique_ptr<Timer> retry_timer_;
@@ -89,6 +91,7 @@ class CacheBackups final : public ShardBackups {
   bool is_backup_due_ = false;
   // The value of ShardState::load_commands() when the last backup began.
   std::uint64_t saved_load_commands_ = 0;
+  // The number of keys that were restored from the file at startup.
   std::uint64_t keys_loaded_ = 0;
   // The number of keys in the file that were not loaded because they had expired.
   std::uint64_t keys_expired_ = 0;
@@ -96,8 +99,10 @@ class CacheBackups final : public ShardBackups {
   std::optional<MonoTime> save_waiting_since_;
   // The reason why the lock file could not be created, or empty.
   std::string lock_failure_;
+  // True if a backup file existed at startup and was restored.
   bool was_file_read_ = false;
   bool is_closed_ = false;
+  // The number of further times that the backup at shutdown may be tried.
   int final_attempts_left_ = limits::kLastBackupAttempts;
 };
 

@@ -1,7 +1,6 @@
-// CacheIdentity tracks which shard's keys a cache holds. The identity belongs to the keys and not to the
-// server's address, just as a replica belongs to the shard of its log. So a topology deletes keys only if it
-// has taken their slots from this shard, which means that the keys have migrated or that an operator has
-// given them up.
+// CacheIdentity tracks which shard's keys a cache holds. The identity belongs to the keys, and not to the
+// server's address. So a topology deletes keys only if it takes their slots away from this shard. In that
+// case, the keys have migrated or an operator has given them up.
 //
 // The CacheShard owns the only instance.
 #pragma once
@@ -49,6 +48,8 @@ class CacheIdentity {
   bool is_continued_by(const Topology& next) const;
   // Returns any key in these slots and unsharded databases, or nullopt if they are empty.
   std::optional<NamedKey> any_key_in(const SlotSet& units) const;
+  // Returns true if the cache should keep the identity of shard `own`, although `next` does not list this
+  // server for that shard.
   bool should_remain_shard(const Shard& own, const Topology& next) const;
 
   const DataServerOptions& options_;

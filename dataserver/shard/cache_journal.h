@@ -49,6 +49,7 @@ class CacheJournal final : private FlushWitness {
   // Returns the number of flushes since the process started.
   std::uint64_t flushes() const { return flush_count_; }
 
+  // Called when a backup of the current state begins. See Journal::on_backup_point.
   void on_backup_point(BackupHeader& header);
   void on_backup_saved() { journal_.on_backup_saved(); }
   // Returns true if keys have arrived from another shard since the last backup began.
@@ -61,6 +62,7 @@ class CacheJournal final : private FlushWitness {
  private:
   void before_flush(DatabaseSet databases) override;
   void record_topology(const Topology& topology, const Id128& shard);
+  // The state that is needed only while the journal is replayed at startup.
   struct Replay {
     // The ids of earlier server processes that ended with SHUTDOWN NOSAVE. Their flushes are ignored.
     std::set<std::uint64_t> discarded_processes;
@@ -80,6 +82,7 @@ class CacheJournal final : private FlushWitness {
   SlotSet flushed_units_;
   std::uint64_t flush_count_ = 0;
   bool has_arrived_keys_ = false;
+  // True while a topology that this cache has decided is being written to the journal.
   bool is_deciding_ = false;
   bool had_files_at_start_ = false;
 };

@@ -53,10 +53,14 @@ class CacheShard final : public LocalShard {
  private:
   // Reads the wall clock, and returns the correction that the cache's time now needs, if any.
   std::optional<TimeStep> read_clock();
+  // Returns true if writes must wait, because the disk is too slow for the backup that is being written.
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
 
   const UnixMs started_at_;
+  // Decides when the cache's time follows a wall clock that was set back.
   ClockSteps clock_steps_;
+  // The expiry times that were set before the wall clock last jumped ahead. They are needed if the jump is
+  // undone.
   std::optional<EarlierDeadlines> deadlines_before_jump_;
   CacheIdentity identity_{options_, state_, placement_};
   std::unique_ptr<CacheBackups> backups_;  // Null if the server runs without --backup.

@@ -14,6 +14,7 @@ namespace ringhold {
 
 class ClockSteps {
  public:
+  // The monotonic time, the cache's time and the wall time at one moment.
   struct Reading {
     MonoTime at;
     UnixMs time;  // The cache's time.
@@ -34,6 +35,7 @@ class ClockSteps {
 
  private:
   struct Jump {
+    // The last reading before the wall clock jumped ahead.
     Reading before;
     // A lower bound of the wall time immediately after the jump.
     UnixMs wall_after_jump;
@@ -41,6 +43,7 @@ class ClockSteps {
 
   std::optional<Reading> last_reading_;
   std::optional<Jump> last_jump_;  // The most recent jump ahead.
+  // The time since which the wall clock has been behind the cache's time, or nullopt if it is not behind.
   std::optional<MonoTime> behind_since_;
 };
 

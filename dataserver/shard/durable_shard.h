@@ -98,11 +98,15 @@ class DurableShard final : public LocalShard {
   // Returns true if this server is the leader, but does not know yet which slots it serves.
   bool awaits_slots() const;
   bool must_wait_for_eviction() const;
+  // Checks whether this new shard has enough voters to accept writes.
   void update_formation();
 
   Id128 replica_id_;
+  // True while this shard commits the first topology of a cluster.
   bool creates_cluster_ = false;
+  // The empty list that members() returns until the replica has started.
   const raft::Membership no_members_{};
+  // Evicts keys by submitting their deletion to the log.
   LoggedEviction eviction_{store_};
   // Holds back the writes of a new shard until it has enough voters. The timeout is shorter than --deadline,
   // so that a waiting write is refused before it times out with an uncertain outcome.
@@ -110,6 +114,7 @@ class DurableShard final : public LocalShard {
                          update_formation();
                          if (!formation_.holds_writes()) observers_.notify(&ShardObserver::on_capacity);
                        }};
+  // Receives the replica's callbacks, and passes them on to the shard's observers.
   std::unique_ptr<Owner> owner_;
   std::unique_ptr<Replica> replica_;
 };

@@ -45,6 +45,7 @@ class Formation {
   std::chrono::milliseconds timeout_;
   std::unique_ptr<Timer> recheck_timer_;
   State state_ = State::kUnknown;
+  // After this time, writes are refused instead of waiting for the voters.
   MonoTime overdue_at_{};
 };
 

@@ -27,6 +27,7 @@ class LoadGauge {
  private:
   const ServerStats& stats_;
   const Store& store_;
+  // The total number of client commands and key changes at the last sample.
   std::uint64_t work_at_last_sample_ = 0;
   bool is_high_ = false;
 };

@@ -44,6 +44,7 @@ class ShardBackups {
 struct Caller {
   // The owner of the memory that holds the arguments. See CommandContext::owner.
   BytesOwner* owner = nullptr;
+  // True if the session can send a large reply in pieces.
   bool takes_slow_replies = false;
   // A clock reading taken after the command arrived. If it is unset, the start of this event-loop turn is
   // used.
@@ -62,8 +63,10 @@ class LocalShard {
   ShardState& state() { return state_; }
   Placement& placement() { return placement_; }
   MemoryLimit& memory() { return memory_; }
+  // Returns the queue in which commands wait for slots that transactions have locked.
   LockGate& locks() { return locks_; }
   ShardClock& clock() { return clock_; }
+  // Returns the object that runs scripts in time slices, so that they do not stall the event loop.
   LongWork& work() { return work_; }
   ScriptEngine& scripts() { return scripts_; }
   ShardObservers& observers() { return observers_; }
@@ -101,10 +104,12 @@ class LocalShard {
   // Returns a number that grows with each new leader. Returns 0 unless this server is the leader and has
   // applied all of the shard's earlier writes.
   virtual std::uint64_t serving_term() const = 0;
+  // Returns this server's address and the ids of its replica and its shard, by which it finds itself in a
+  // topology.
   virtual control::Self identity() const = 0;
   // Returns the id of the shard for which this server hands over or imports slots, or none.
   virtual Id128 served_shard() const = 0;
-  // Returns the replicas that the log lists. Returns null for a cache, whose servers only a topology lists.
+  // Returns the shard's replicas according to its log. Returns null for a cache, because a cache has no log.
   virtual const raft::Membership* members() const { return nullptr; }
   // Returns true if the shard is new, and has too few voters to accept writes. See Formation.
   virtual bool lacks_voters() { return false; }
@@ -127,8 +132,9 @@ class LocalShard {
   // Returns true if this leader must send the command through its log. Every write needs the log. A read
   // needs the log if follows_write() is true, or if one of its keys has expired since the last log entry.
   virtual bool needs_log(const Call& /*call*/) { return false; }
-  // Submits a command to the log (see Replica::submit). The CommandObserver is notified of `call`, unless
-  // `call` is null. Precondition: needs_log() is true.
+  // Submits a command to the log (see Replica::submit). `client` later receives the outcome together with
+  // `tag`, a number of its own choice. The CommandObserver is notified of `call`, unless `call` is null.
+  // Precondition: needs_log() is true.
   virtual void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
                       std::uint64_t tag) = 0;
   // Stops all callbacks to `client`. Must be called before `client` is destroyed.
@@ -153,6 +159,7 @@ class LocalShard {
   // Returns false if this server is a leader without a valid lease. The caller must then call confirm_reads()
   // before it reads. See Replica.
   virtual bool may_read(MonoTime /*fresh_now*/) const { return true; }
+  // Asks a majority whether this server is still the leader, and passes the answer to `done`.
   virtual void confirm_reads(const std::function<void(bool)>& done) { done(true); }
   // Returns true if this replica is up to date enough to serve reads that are allowed to be stale.
   virtual bool is_current(MonoTime /*fresh_now*/) const { return false; }
@@ -188,6 +195,8 @@ class LocalShard {
   // `options` must outlive the shard.
   LocalShard(const World& world, const DataServerOptions& options);
 
+  // Executes a command against the store at time `now`. If the command was split over several shards,
+  // `shared` is the stamp of all its pieces. Otherwise it is null.
   [[gnu::always_inline]] std::unique_ptr<ReplySource> run(const Call& call, ReplyWriter& reply,
                                                           const Caller& caller, UnixMs now, bool is_write,
                                                           const Stamp* shared) {
@@ -219,15 +228,18 @@ class LocalShard {
   ShardObservers observers_;
   Store store_;
   ShardState state_;
+  // Runs scripts in time slices, so that they do not stall the event loop.
   LongWork work_{world_};
   ShardClock clock_;
   MemoryLimit memory_{options_, store_, clock_, observers_};
   ScriptEngine scripts_;
   Placement placement_{options_, state_.moves(), observers_};
   LockGate locks_{world_, *this, state_.locks(), options_.deadline};
+  // The Call::noloop_client of the command that run() is executing, or 0.
   std::uint64_t noloop_client_ = 0;
   bool has_lost_directory_ = false;
   bool is_shutting_down_ = false;
+  // True while all writes are paused to let a slot migration catch up.
   bool holds_writes_ = false;
   Guard guard_;
 };

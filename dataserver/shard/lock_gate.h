@@ -31,6 +31,7 @@ class LockGate final : public ShardObserver {
   static constexpr std::size_t kWaiterBytes = 512;
   // Identifies a waiter. Tickets start at 1, and ascend in the order of arrival.
   using Ticket = std::uint64_t;
+  // A command or a LOCK request that waits for locked slots.
   struct Waiter {
     // The client whose commands must stay in order. Nullopt if the waiter belongs to no client, as for the
     // LOCK of a transaction.
@@ -60,6 +61,7 @@ class LockGate final : public ShardObserver {
 
   // Returns true if any command may have to wait.
   bool is_active() const { return waiters_and_pending_locks_ != 0 || locks_.any(); }
+  // Returns true if the slot is locked, or if a LOCK for it has been submitted to the log.
   bool is_closed(Slot slot) const {
     return pending_locks_.contains(slot) || locks_.locked_since(slot).has_value();
   }
@@ -100,8 +102,8 @@ class LockGate final : public ShardObserver {
     long_work_started_at_.try_emplace(attempt, world_.clock.turn_time());
   }
   void end_long_work(const Id128& attempt) { long_work_started_at_.erase(attempt); }
-  // Must be called at each tick while work that began at `since` continues. Returns true if commands may
-  // still wait for the work.
+  // Must be called at each tick while a transaction's slow work continues, such as copying large keys. The
+  // work began at `since`. Returns true if commands may still wait for the work.
   bool report_work(MonoTime since);
   // Records that this shard or another shard is so busy that transactions across shards are delayed.
   void record_overload();
@@ -125,9 +127,9 @@ class LockGate final : public ShardObserver {
   // has ended.
   void release_soon();
 
-  // Calls `done`, perhaps immediately, once the slots that are about to be handed over to another shard
-  // (Placement::closed) are free of locks, stored transaction outcomes, pending transaction commands and
-  // waiters. Only one call may be pending at a time.
+  // Calls `done` when the slots in Placement::closed can be handed over to another shard, which may be
+  // immediately. The slots must have no locks, no stored transaction outcomes, no pending transaction
+  // commands and no waiters. Only one call may be pending at a time.
   void when_clear(std::function<void()> done);
   // Returns the slots that cannot be handed over to another shard, because they have an old lock or an old
   // stored outcome of a transaction.
@@ -148,14 +150,19 @@ class LockGate final : public ShardObserver {
     MonoTime since{};
   };
 
+  // Schedules a check of the queue if anything is waiting.
   void release_if_needed() {
     if (!waiters_.empty() || on_ready_for_hand_over_) release_soon();
   }
   void release_ready_waiters();
+  // Returns true if one of the waiter's slots is locked or about to be locked.
   bool needs_closed_slot(const Waiter& waiter) const;
+  // Returns true if the waiter must stop waiting, although its slots may still be locked.
   bool is_overdue(const Waiter& waiter) const;
+  // Returns true if one of the waiter's slots has been locked for too long. See is_stuck().
   bool needs_stuck_slot(const Waiter& waiter) const;
   bool is_locked_by_long_transaction(Slot slot) const;
+  // Extends the timeouts of the commands that wait for a long-running transaction.
   void extend_waits();
   bool is_ready_for_hand_over() const;
   Waiter extract_waiter(Ticket ticket);
@@ -167,6 +174,7 @@ class LockGate final : public ShardObserver {
   std::size_t waiters_and_pending_locks_ = 0;  // The number of waiters plus the number of submitted LOCKs.
   std::map<Ticket, QueuedWaiter> waiters_;
   Ticket last_ticket_ = 0;
+  // The clients whose waiting commands must all time out now. See expire().
   std::set<std::uint64_t> expired_senders_;
   // The number of waiters of each sender.
   std::map<std::uint64_t, std::size_t> waiters_by_sender_;

@@ -38,9 +38,11 @@ class MemoryLimit {
   void sample();
   EvictionPolicy eviction() const { return eviction_; }
   void set_eviction(EvictionPolicy eviction);
+  // Returns which keys the eviction policy may remove.
   Evictable evictable() const { return {eviction_}; }
   // Returns true if keys may be evicted when memory is at its limit.
   bool can_evict() const;
+  // Returns the current limit, together with the keys that may be evicted to stay within it.
   MemoryBound bound() const { return {bytes_max(), can_evict() ? std::optional(evictable()) : std::nullopt}; }
 
   // Must be called before a command is executed, and may evict keys. Returns false if the command must be
@@ -71,6 +73,7 @@ class MemoryLimit {
   bool is_far_above_limit() const;
   bool has_room_under_limits(const CommandRow& row, std::span<const std::string_view> args,
                              Database database);
+  // Evicts a tenant's keys if the tenant exceeds its quota. Returns false if the command must be refused.
   bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 
   const DataServerOptions& options_;
@@ -78,11 +81,13 @@ class MemoryLimit {
   ShardClock& clock_;
   const ShardObservers& observers_;
   std::uint64_t configured_bytes_;
+  // The size that eviction aims for. It is `configured_bytes_`, unless sample() has lowered it.
   std::uint64_t bytes_max_;
   // The temporary limit that bytes_max() describes. It is 0 once the target has been reached.
   std::uint64_t temporary_limit_bytes_ = 0;
   bool has_logged_cgroup_warning_ = false;
   EvictionPolicy eviction_;
+  // True on a durable shard, where the leader evicts keys by logging their deletion.
   const bool evicts_through_log_;
 };
 

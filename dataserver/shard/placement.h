@@ -53,9 +53,9 @@ class Placement {
   void close_slots(const SlotSet& slots);
   // Returns true while slots are being handed over. A write on all keys must wait then.
   bool is_handing_over() const { return has_closed_slots_ || moves_.fence(); }
-  // Returns false after a durable server has started, until the server knows that its slots were not given to
-  // other shards while it was down, or until limits::kNewsPatience has passed. Commands on keys wait
-  // meanwhile.
+  // A durable server that has just started does not know whether its slots were given to other shards while
+  // it was down. This function returns false until the server has found out, or until limits::kNewsPatience
+  // has passed. Commands on keys wait meanwhile.
   bool is_confirmed() const { return is_confirmed_; }
   void confirm();
 
@@ -88,12 +88,15 @@ class Placement {
   }
 
   const DataServerOptions& options_;
+  // The state of the shard's slot migrations.
   const SlotMoves& moves_;
   const ShardObservers& observers_;
   Address self_;
   TopologyHolder topology_;
+  // The reason why this server cannot serve the shard for which the topology lists it, or empty.
   std::string trouble_;
   TopologyVersion last_logged_version_;
+  // The version of the first topology in which this server has seen the current users.
   TopologyVersion users_since_;
   // True if the server served all slots before it received a topology that has not been logged yet.
   bool was_standalone_ = false;

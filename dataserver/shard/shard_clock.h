@@ -28,7 +28,9 @@ class ShardClock {
     const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_time_without_jump();
     return latest_time_ = wall >= latest_time_ ? wall : log_clock_.read(latest_time_, {wall, wall}, now);
   }
+  // Returns the shard's time at the beginning of this event-loop turn.
   UnixMs turn_time() { return at(clock_.turn_time()); }
+  // Returns the shard's time from a new reading of the clock.
   UnixMs fresh() { return at(clock_.now()); }
   // Returns the time up to which expired keys may be removed, because no future command can see them.
   UnixMs reclaim_time();
@@ -61,6 +63,7 @@ class ShardClock {
   UnixMs latest_time_ = 0;
   // The total by which the cache's time has been set back, perhaps because of a wrong wall clock.
   UnixMs set_back_ms_ = 0;
+  // The part of a forward jump of the wall clock that the cache's time ignores. See withheld_ms().
   UnixMs withheld_ms_ = 0;
   // When `latest_time_` was read. Maintained only while `set_back_ms_` is not 0.
   MonoTime read_at_{};

@@ -24,6 +24,7 @@ class ShardObserver {
   // Called when the served slots may have changed. This function and on_moves_changed() may be called while a
   // log entry is being applied.
   virtual void on_ownership_changed() {}
+  // Called when the state of a slot migration may have changed.
   virtual void on_moves_changed() {}
   // Called when slots that transactions across shards had locked may be open again.
   virtual void on_unlocked() {}
@@ -44,9 +45,11 @@ class ShardObserver {
 class CommandObserver {
  public:
   virtual ~CommandObserver() = default;
-  // Returns true if the command may remove an uncommitted stream entry for which clients are waiting. In that
-  // case wake_readers() must be called first, so that their wake-ups precede the command in the log.
+  // Returns true if the command may remove an uncommitted stream entry for which clients are blocked. The
+  // caller must then call wake_readers() first, so that these clients read the entry before the command
+  // removes it.
   virtual bool may_hide_entries(const Call& call) const = 0;
+  // Submits the reads of the clients that are blocked on streams with new entries.
   virtual void wake_readers() = 0;
   // Called when a command has been submitted to the log, unless it will be executed before its commit.
   virtual void on_submitted(const Call& call) = 0;
