@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "dataserver/replica/slot_locks.h"
+#include "dataserver/replica/slot_moves.h"
 #include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/replica_audit.h"
 #include "tests/sim/world/memory_caps.h"
@@ -236,6 +237,14 @@ void Everything::finish_mixed_clients() {
   if (!are_idle()) return world_.violation("a client still waits for its replies long after the last fault");
   for (std::size_t i = 0; i < clients_.size(); ++i)
     world_.run_on(*processes_[i]->loops().front(), [&] { clients_[i].reset(); });
+  // A shard shows the keys that have arrived only when the new topology is in its log.
+  const auto is_moving = [this](const SimServer& server) {
+    const DataServer::ReplicaView view = server.program->replica();
+    return is_listed(editor_.wanted(), server) && view.core != nullptr && view.moves->unsettled().any();
+  };
+  const auto has_settled = [&] { return std::ranges::none_of(cluster_.servers(), is_moving); };
+  if (!has_settled() && !world_.run_until(has_settled, std::chrono::seconds(5)))
+    return world_.violation("slots are fenced or arriving long after the last fault");
   oracle_.compare_keys(keys_of_cluster());
 }
 
