@@ -152,8 +152,12 @@ void PutBack::send() {
   if (!recognised_until_) stamp_.acknowledged_below = ++stamp_.sequence;
   sent_at_ = router_.world().clock.turn_time();
   const std::vector<std::string_view> args(command_.begin(), command_.end());
-  sender_.submit({*find_command(args).row, args, RespVersion::k2, Role::kClient,
-                  is_stamped_ ? stamp_ : Stamp(), database_},
+  const CommandRow& row = *find_command(args).row;
+  // A transaction across shards may be sent back from a queue. That uses up a router's stamp, but not a
+  // client's, and the router repeats this stamp as it repeats a client's.
+  const bool is_across_slots = !database_.is_whole() && named_slots(row, args).size() > 1;
+  stamp_.sharing = is_across_slots ? StampSharing::kSame : StampSharing::kNone;
+  sender_.submit({row, args, RespVersion::k2, Role::kClient, is_stamped_ ? stamp_ : Stamp(), database_},
                  *this, 0);
 }
 
