@@ -17,20 +17,29 @@ struct Backlog {
   std::vector<UpstreamRequest*> queue;
   // A counter that records the order in which requests enter `queue`.
   std::uint64_t next_ticket = 0;
-  // The number of all requests, followed by the numbers of requests of each kind.
+  // The number of unanswered requests.
   std::size_t requests = 0;
+  // The number of requests that contain a read.
   std::size_t reads = 0;
+  // The number of requests that use more than one link, such as FLUSHALL (rule 3 of order.h).
   std::size_t barriers = 0;
+  // The number of requests in `queue` that wait for a retry.
   std::size_t retries = 0;
+  // The number of PUBLISH requests in `queue` that wait for earlier commands.
   std::size_t held_messages = 0;
+  // The number of requests that are being routed, wait for a connection, or are in flight.
   std::size_t outstanding = 0;
+  // The number of requests that wait for a connection or for the first topology.
   std::size_t parked = 0;
+  // The number of running OutcomeChecks, each of which asks a shard whether it has executed a write.
   std::size_t outcome_checks = 0;
+  // The total size of the arguments of all requests.
   std::size_t argument_bytes = 0;
-  // The value of RouteState::changes when the outstanding requests were sent.
+  // The value of RouteState::changes when the outstanding requests were sent. A different value there means
+  // that the topology or a leader has changed since then.
   std::uint64_t route_changes = 0;
-  // True if commands that depend on each other (rule 5 of order.h) were sent since the last time that nothing
-  // was outstanding.
+  // True if a chain has been sent since the sender last had no outstanding request. In a chain, the shard
+  // executes each command only if it has stored the reply to the previous command (rule 5 of order.h).
   bool has_sent_chain = false;
   bool is_routing = false;  // True while requests are being routed further up the call stack.
 

@@ -125,8 +125,9 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
   if (wave.has_sent_keys && waves_left_to_gather_ > 0) --waves_left_to_gather_;
-  // Holding new commands back does not pay for a single read: waiting for its reply costs no more than
-  // storing that reply.
+  // If this pass has asked the shards to store the replies to several reads, collect the client's next
+  // commands too before sending them. For a single read that is not worthwhile, because waiting for its reply
+  // costs no more than storing the reply.
   if (wave.kept_read_count > 1) waves_left_to_gather_ = limits::kGatheredWaves;
 }
 
@@ -259,8 +260,9 @@ bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream
     request.attempt.chain = StampSharing::kNone;  // No earlier command of the chain is at this shard.
     return true;
   }
-  // A stored reply proves that all earlier replies were stored only if the command was chained each time that
-  // it was sent.
+  // In a chain, a command's stored reply proves that the earlier replies were stored too. That holds only if
+  // the command was chained every time that it was sent. So a retry that was not chained before cannot join
+  // the chain.
   const bool may_follow = !request.is_stamped() || request.attempt.chain == StampSharing::kChained;
   const Stamp stamp = request.is_stamped() ? request.stamp : upstream.upcoming_stamp();
   if (!is_first &&

@@ -28,8 +28,9 @@ class ClientPipeline final : public Sender {
 
  private:
   Order order() const { return {backlog_, route_}; }
-  // Returns true if a new command on keys may overtake held PUBLISH commands immediately. If writes can be
-  // retried, it is better to send the command later, together with the held commands.
+  // Returns true if a new command on keys may be sent immediately, ahead of PUBLISH commands that are waiting
+  // for earlier writes. If some shard is durable, the new command waits instead, and is sent together with
+  // the other waiting commands.
   bool may_overtake_messages_now() const { return !route_.retries_writes; }
   bool holds(UpstreamRequest& request) override;
   bool awaits_replies() const override { return backlog_.outstanding > 0; }
@@ -44,24 +45,32 @@ class ClientPipeline final : public Sender {
   template <typename Append>
   bool try_join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
                     const Append& append);
-  // Returns, for each request, whether it is a read whose reply the shard should store, so that a retry gets
-  // the same reply.
+  // Chooses the reads whose replies the shard has to store, so that a retry of the read gets the same reply.
+  // The result has one flag for each request.
   std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                       bool keeps_wide_reads) const;
+  // Returns true if the request can be part of a chain. The comment at the top of this file explains chains.
   bool may_be_chained(const UpstreamRequest& request) const;
   // Returns true if the request may publish a message while an earlier PUBLISH is in flight.
   bool may_overtake_message(const UpstreamRequest& request);
+  // Sends a request that has been waiting in the queue, or puts it back if it must still wait. `is_kept` is
+  // the request's flag from choose_kept_reads().
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
+  // Puts the request back into the queue of commands that wait for earlier commands.
   void hold_again(UpstreamRequest& request);
   // Fails a held request and returns true if the request is overdue. Returns false if it may keep waiting.
   bool fail_if_overdue(UpstreamRequest& request);
 
   const RouteState& route_;
-  bool may_have_messages_ = false;  // False if no PUBLISH is unanswered.
-  Wave* wave_ = nullptr;            // Non-null while send_wave() is sending the held commands.
-  // The size of the last multi-command request. This much is preallocated for the next.
+  // False if it is certain that no PUBLISH of this client is waiting for its reply.
+  bool may_have_messages_ = false;
+  Wave* wave_ = nullptr;  // The state of the current call of send_wave(), or null outside that call.
+  // The size in bytes of the last request that carried several commands. The next such request preallocates
+  // this size.
   std::size_t last_run_bytes_ = 0;
+  // The maximum number of dependent commands that are sent as one chain. It shrinks when a shard sends a
+  // chain back, and doubles with each further chain.
   std::size_t chain_commands_max_ = limits::in_flight_commands_max;
   // While this is positive, new commands are held until the session has submitted everything that it has
   // parsed. That lets the shard store the replies to the first reads of a pipeline too, so that later writes

@@ -34,8 +34,9 @@ bool has_run_scripts(std::string_view arguments) {
   return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
 }
 
-// Sends the client an invalidation for the keys that a command on several slots has read. The owners of those
-// keys do not know the client's link, so they would never report a change.
+// Sends the client an invalidation for the keys that a command on several slots has read. The shards of those
+// keys do not know the client's link. They would never report a change, so the client must not cache the
+// keys.
 void invalidate_reads(TrackedKeys& tracked, const CommandRow& row, Args args) {
   ByteBuffer keys;
   for_each_read_key(row, args, [&keys](std::string_view key) { append_invalidation(keys, {{}, key, 0}); });

@@ -36,6 +36,7 @@ class ClusterClient : public Upstream, private ReplySink {
   // Submits an administrative command, which has no database. It goes to the owner of `slot` if that is set,
   // and otherwise to all shards.
   void submit_admin(const CommandRow& row, Args args, std::optional<Slot> slot, Ticket ticket);
+  // These four functions forward to the functions of the same name in ClientPipeline.
   bool idle() const { return pipeline_ == nullptr || pipeline_->idle(); }
   bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
   bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
@@ -53,7 +54,8 @@ class ClusterClient : public Upstream, private ReplySink {
   // there is no topology.
   void wait(const CommandRow& row, Args args, bool is_durable_alone = false);
   void on_topology_changed();
-  // Causes commands in progress to be checked against the client's current rights before they are sent again.
+  // Called when the client has lost access rights. Each unanswered command is then checked against the
+  // remaining rights before it is sent again.
   void on_rights_lost();
   // Called when the client has disconnected. Cancels everything, and hands any blocked command to
   // AbandonedWaits.
@@ -78,8 +80,10 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies() const { return replies_; }
 
  private:
-  // Returns true if the subscription must also be registered at the shard of the selected database.
+  // Returns true if the subscription must also be registered at the shard of the selected database, so that a
+  // PUBLISH in a script there can count the subscriber.
   bool is_counted(ChannelKind kind, std::string_view name) const;
+  // Returns true if the command may be started while earlier commands of the client have not been sent yet.
   static bool may_follow_unsent(const CommandRow& row) {
     if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return !row.has(kBlocking);
     return row.group == CommandGroup::kTransactions || row.id == CommandId::kPing ||
@@ -88,13 +92,16 @@ class ClusterClient : public Upstream, private ReplySink {
   void make_pipeline();
   // Handles everything except plain single-key commands.
   void submit_uncommon(const ClientCommand& command, Ticket ticket);
-  // Handles a command that chooses among keys of several slots. Returns false if the command should go to the
-  // pipeline instead. Precondition: chooses_among_keys().
+  // Starts or refuses a BLPOP, LMPOP, XREAD or similar command whose keys are in several slots. Returns false
+  // if the command should go to the pipeline instead. Precondition: chooses_among_keys().
   bool try_spread_wait(const ClientCommand& command, Ticket ticket);
   void begin_spread_wait(const ClientCommand& command, Ticket ticket);
-  // Hands the blocked command to AbandonedWaits.
+  // Hands the client's blocking command to AbandonedWaits, which puts back any element that is still popped
+  // for the disconnected client.
   void abandon_blocked_command();
-  // Called before WAIT, or a subscription to a feed such as MONITOR, uses the router.
+  // WAIT and MONITOR call this function before they use the router, and so does client tracking with
+  // prefixes. A standalone cache has no topology, so a data server overrides the function to add a route to
+  // itself.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
   void forget_unused_scripts(const TypedReply& reply, std::string_view arguments);
@@ -107,14 +114,17 @@ class ClusterClient : public Upstream, private ReplySink {
   Router& router_;
   const ClientState& client_;
   ReplyStream& replies_;
-  ScriptTexts* scripts_;
+  ScriptTexts* scripts_;  // The texts of the scripts that clients have sent. Null in a data server.
   std::unique_ptr<ClientPipeline> pipeline_;
-  std::unique_ptr<Sender> spread_wait_sender_;  // The sender for all SpreadWaits. Created on first use.
-  std::unique_ptr<SpreadWait> spread_wait_;     // The current SpreadWait, if any.
-  std::unique_ptr<WaitCommand> wait_command_;   // The current WAIT, if any.
+  // Sends the requests of `spread_wait_`. Created on first use.
+  std::unique_ptr<Sender> spread_wait_sender_;
+  // The BLPOP, XREAD or similar command on keys of several slots that is in progress, or null.
+  std::unique_ptr<SpreadWait> spread_wait_;
+  std::unique_ptr<WaitCommand> wait_command_;           // The current WAIT, if any.
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // Null until the first subscription.
-  std::unique_ptr<CountedSubscriptions>
-      counted_subscriptions_;  // Null until is_counted() is true for a subscription.
+  // Null until is_counted() is true for a subscription.
+  std::unique_ptr<CountedSubscriptions> counted_subscriptions_;
+  // The client's subscriptions to MONITOR output and to the broadcasts of client tracking.
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
   bool was_last_wait_spread_ = false;  // True if the last blocking command had keys in several slots.
 };

@@ -45,9 +45,10 @@ class CountedSubscriptions final : private ReplySink {
   void on_reply(std::uint64_t id, const TypedReply& reply, std::string_view arguments) override;
 
   Sender sender_;
-  std::set<std::uint64_t> active_ids_;
+  std::set<std::uint64_t> active_ids_;  // The ids of the subscriptions that have begun and not ended.
+  // The callback of each subscription that waits for its shard's answer, keyed by subscription id.
   std::map<std::uint64_t, Done> pending_callbacks_;
-  std::unique_ptr<Timer> answer_timer_;
+  std::unique_ptr<Timer> answer_timer_;  // Calls `pending_callbacks_` if the shard does not answer in time.
   Guard guard_;
 };
 

@@ -22,25 +22,29 @@ enum class RequestPlace : std::uint8_t {
 };
 
 struct Delivery {
-  MonoTime began_at{};
+  MonoTime began_at{};  // When the request was made, or when its client began to block.
   MonoTime deadline{};
   MonoTime retry_until{};  // Until this time, a blocking command is retried if its shard fails.
   // Until this time, a blocking command is sent even if its client's timeout has passed.
   MonoTime first_check_until{};
-  // Set while the reply to a pop or move may have been lost. Until this time, `reply_keeper` can repeat the
-  // reply.
+  // Set if the reply to a pop or move may have been lost. Until this time, the shard still stores that reply,
+  // and repeats it for a retry.
   MonoTime reply_kept_until{};
-  // Identifies the shard or cache process that can repeat the reply. See ShardUpstream::reply_keeper().
+  // Identifies the shard or cache process that stores the reply to a pop or move. See
+  // ShardUpstream::reply_keeper().
   std::uint64_t reply_keeper = 0;
+  // What has happened to a script at the leaders that it was sent to.
   ScriptAttempts script = {};
-  int retries = 0;
-  // How long a transaction has waited in its coordinator's queue. 0 unless the coordinator has returned it.
+  int retries = 0;  // The number of times that the request has been retried.
+  // How long a transaction across shards has waited at the shard that coordinates it. This is 0 unless that
+  // shard has sent the transaction back.
   std::uint32_t queued_ms = 0;
   std::uint32_t late_ms = 0;  // The duration of the last attempt that missed its deadline in a queue.
   // The total duration of all attempts that missed their deadline. 0 unless the request is large.
   std::uint32_t total_late_ms = 0;
   bool may_have_run = false;  // True if the shard may have executed the request already.
-  // True if the request only waits for earlier commands, so that its deadline does not run.
+  // True if the request's deadline is suspended, because the request only waits for earlier commands of its
+  // client.
   bool is_paused = false;
   bool is_ending = false;       // True if the client has stopped blocking.
   bool was_late = false;        // True if the last attempt reached its shard after the deadline.
@@ -48,8 +52,8 @@ struct Delivery {
   bool is_inquiry = false;      // True if the request only asks for the reply to an earlier pop or move.
   bool is_client_gone = false;  // True if the client has disconnected. Set only if `takes_elements` is true.
 
-  // Records that a reply may have been lost. The element may have been taken as early as the moment when the
-  // link fell silent.
+  // Records that the reply to a pop or move may have been lost, and estimates how long the shard still stores
+  // that reply. The shard may have popped the element as early as the moment when the link fell silent.
   void record_missed_reply(MonoTime now) {
     if (reply_kept_until == MonoTime())
       reply_kept_until = now + limits::kTurnKnownFor - limits::kPeerSilenceMax;

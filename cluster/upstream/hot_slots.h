@@ -15,9 +15,10 @@ namespace ringhold {
 
 class HotSlots {
  public:
-  // Records the slots of a transaction across shards. If many clients use some of them, returns the key in
-  // those slots whose shard comes first in the topology. That shard should coordinate the transaction.
-  // Otherwise returns nullopt, and the command's first key decides.
+  // Records the slots of a transaction across shards, and chooses the key whose shard should coordinate the
+  // transaction. The candidates are the keys in slots that many clients use. The candidate whose shard comes
+  // first in the topology wins. Returns nullopt if there is no candidate. The caller then uses the command's
+  // first key.
   std::optional<std::string_view> choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                   const Topology& topology, MonoTime now);
 
@@ -25,6 +26,7 @@ class HotSlots {
   struct SlotUse {
     MonoTime client_changed_at{};  // When a different client last used the slot.
     std::uint32_t client = 0;      // The low bits of the last client's id.
+    // How many times in quick succession a different client has used the slot.
     std::uint32_t client_changes = 0;
   };
 

@@ -31,6 +31,8 @@ class LaneLoads {
     }
     return static_cast<std::uint32_t>(chosen - loads_.begin());
   }
+  // These four functions update the counts of a lane. A client is busy while it has commands in flight. A
+  // request is parked while it waits to be written to its connection.
   void add_busy(std::uint32_t lane) { ++loads_[lane].busy_clients; }
   void remove_busy(std::uint32_t lane) { --loads_[lane].busy_clients; }
   void add_parked(std::uint32_t lane) { ++loads_[lane].parked_requests; }

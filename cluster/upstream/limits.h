@@ -22,37 +22,40 @@ inline constexpr std::chrono::milliseconds kHotSlotTime{1000};
 // Transactions with more keys than this are ignored when hot slots are detected. They would make all slots
 // hot, and send all transactions to one coordinating shard.
 inline constexpr std::size_t kHotSlotKeysMax = 64;
-// The minimum limit on the length of a chain of pipelined commands (rule 5 of order.h). After a chain has had
-// to be retried, the next chain has only one read and one write. Each successful chain doubles the limit.
+// In a chain, a shard executes each pipelined command only if it has stored the reply to the previous command
+// (rule 5 of order.h). After a chain has failed, the next chain may have only this many commands: one read
+// and one write. Each further chain may be twice as long.
 inline constexpr std::size_t kChainCommandsMin = 2;
-// The reads in a chain of pipelined commands are written to the log. So after a shard has reported a full
-// disk, it gets no chains for this time.
+// A shard that has reported a full disk is not asked to store the replies to reads for this time, because it
+// would have to write those reads to its log (rule 5 of order.h).
 inline constexpr std::chrono::seconds kChainPauseForFullDisk{10};
-// After a client's pipeline has had a read followed by a write of the same slot, this many further batches of
-// its commands are collected before they are sent.
+// If a client has pipelined reads and then writes of the same slots, it will probably do so again. So its
+// next commands are collected and sent as a batch, this many times. The shard can then store the replies to
+// the reads, and the writes need not wait for those replies.
 inline constexpr int kGatheredWaves = 4;
-// While a client's commands keep timing out, a command that waits behind an earlier command fails once that
-// command has used its deadline divided by this number. A healthy shard answers sooner, so the command fails
-// only if it waits behind a shard that is not answering.
+// If a client's commands keep timing out, its queued commands fail early. A queued command fails when the
+// command ahead of it has been unanswered for --deadline divided by this number. A healthy shard answers
+// sooner than that.
 inline constexpr int kOverdueDeadlineDivisor = 4;
 // The smallest SendWindow. With ten links, commands that take 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
-// The initial window is small, because clients switch to an unused link when theirs has a backlog, and bring
-// all their commands at once.
+// The initial size of a SendWindow, in commands. It is small, because clients move from a congested link to
+// an unused link, and would send all their commands there at once.
 inline constexpr std::size_t kSendWindowInitial = 32;
-// The replies to blocking commands that had to wait are acknowledged after this time, or as soon as they add
-// up to this size. A busy client's next blocking command acknowledges the previous reply earlier, at no cost.
+// A shard stores its reply to a blocking command until the sender confirms that the reply has arrived. The
+// sender confirms after this time, or as soon as the unconfirmed replies add up to the size below. The
+// client's next blocking command confirms the previous reply too, so a busy client needs no extra message.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
 inline constinit Knob unacknowledged_bytes_max = kMiB;
 // The most keys of one BLPOP, XREAD or similar command, if the keys are in several slots. Each key may need
 // its own request.
 inline constexpr std::size_t kSpreadKeysMax = 10'000;
-// Up to this size, a BLPOP or similar command with keys in several slots sends one request for all its keys
-// at each shard. The first of those requests contains the keys twice, and must not exceed a limit that the
-// command itself meets.
+// A BLPOP or similar command with keys in several slots sends one request to each shard, if its arguments are
+// at most this large. A larger command sends one request for each key. The reason is that the first request
+// contains the keys twice, and could otherwise exceed a size limit that the client's command meets.
 inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
-// How often a BLPOP or similar command with keys in several slots checks whether to skip a key whose shard
-// has not answered.
+// A BLPOP or similar command with keys in several slots may be waiting for a shard that does not answer. It
+// checks at this interval whether to skip that shard's key.
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 
 // A large request that cannot cross its link in time would fill the link with each retry. So it fails once
@@ -78,8 +81,8 @@ inline constexpr std::size_t kPutBackOverheadBytes = 4 * kKiB;
 // scripts.
 inline constexpr std::size_t kPutBackScriptItemsMax = 2000;
 inline constexpr std::size_t kPutBackScriptBytesMax = kMiB;
-// A shard keeps the reply to the command that returns popped elements for as long as it keeps the reply to
-// the pop.
+// How long a shard recognises a retry of the command that pushes popped elements back. The shard remembers
+// the pop itself for the same time.
 inline constexpr auto kPutBackKnownFor = kTurnKnownFor;
 // Repeated log lines about lost elements are summarised after this time, since all clients that one outage
 // affects get their errors within a few seconds. Each remembered line has about 300 bytes.

@@ -40,7 +40,7 @@ class LinkLag {
   // Called when no partly received reply or message remains.
   void record_pause() { receiving_since_.reset(); }
 
-  // Returns when data last moved after having been queued.
+  // Returns when the link was last found to be congested, or MonoTime::min() if it never was.
   MonoTime lagged_at() const { return lagged_at_; }
   bool is_lagging(MonoTime now) const { return now < lagged_at_ + limits::kTransferPatience; }
   // Returns true if the reply to a request that was sent at `sent_at` may still be queued on the link.
@@ -58,7 +58,9 @@ class LinkLag {
   // time for the commit. After the third round, the reply has arrived.
   std::array<MonoTime, 4> round_start_times_{MonoTime::min(), MonoTime::min(), MonoTime::min(),
                                              MonoTime::min()};
+  // The number of pongs that must still arrive to end the current round of pings.
   std::uint32_t pongs_left_in_round_ = 1;
+  // When the first bytes of the incomplete reply or message arrived, or nullopt if there is none.
   std::optional<MonoTime> receiving_since_;
   MonoTime lagged_at_ = MonoTime::min();
 };

@@ -26,6 +26,7 @@ class LossLog {
   LossLog(const LossLog&) = delete;
   LossLog& operator=(const LossLog&) = delete;
 
+  // Logs that elements which were popped from `key` may be lost, for the reason `why`.
   void add(std::string_view key, std::string_view why);
 
  private:

@@ -17,8 +17,8 @@ enum class DeliveryEvent : std::uint8_t {
   kTooLate,         // The deadline in the request has passed.
   kLateEndsSeries,  // Like kTooLate, and the shard also sends back the client's later commands.
   kSeriesEnded,  // The shard has sent the request back because an earlier command of the client was too late.
-  // The request depends on a stored reply to the previous command, which is missing. So it was never
-  // executed.
+  // The shard has not executed the request, because the request requires that the reply to the previous
+  // command is stored, and that reply is missing. See rule 5 of order.h.
   kChainBroken,
   kQueued,  // A transaction needs more time in its coordinator's queue. See ReplyStatus.
   kBlocks,  // The shard has no element yet, and will answer later.
@@ -39,10 +39,10 @@ enum class DeliveryEvent : std::uint8_t {
 };
 
 enum class NextStep : std::uint8_t {
-  kContinue,           // Nothing changes, except perhaps the deadline.
-  kExtendClient,       // Extend the deadline, also for the commands that are held behind this request.
-  kEndWait,            // Tell the shard to answer now.
-  kRetry,              // Retry at the current owner. The request keeps its stamp if it may have run.
+  kContinue,      // Nothing changes, except perhaps the deadline.
+  kExtendClient,  // Extend the deadline of this request, and of the client's commands that wait behind it.
+  kEndWait,       // Tell the shard to answer now.
+  kRetry,         // Retry at the current owner. The request keeps its stamp if it may have run.
   kRetryWithNewStamp,  // Retry with a new stamp, because a stamp's deadline is fixed.
   kStartOver,          // Queue the request like a new command.
   kSplit,              // Split the command by key, and send each owner its keys.
@@ -53,9 +53,11 @@ enum class NextStep : std::uint8_t {
   kFailUnknown,      // Reply with UNCERTAIN.
 };
 
-// The source of a request's stamp. Blocking commands use kClient, because a retry never replaces their stamp.
+// Says who has given the request its stamp. kFlush stands for a FLUSHDB or FLUSHALL that goes to several
+// shards. Blocking commands use kClient, because a retry never replaces their stamp.
 enum class StampOwner : std::uint8_t { kNobody, kRouter, kFlush, kClient };
 
+// The information about a request and its client that next_step() bases its decision on.
 struct RequestFacts {
   const CommandRow& row;
   RequestPlace place;
@@ -71,7 +73,9 @@ struct RequestFacts {
   bool has_later_write = false;  // True if the client sent a later write on the lost link.
 };
 
+// Decides what the router does with a request after `event`, and updates `delivery` accordingly.
 NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& facts);
+// Returns true if the command may be sent again even though it has no stamp.
 bool is_repeatable(const CommandRow& row);
 inline bool has_deadline(const Delivery& delivery, RequestPlace place) {
   return place != RequestPlace::kBlocked || delivery.is_ending;

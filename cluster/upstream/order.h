@@ -36,19 +36,22 @@ namespace ringhold {
 
 // What a router knows about its routes as a whole.
 struct RouteState {
-  std::uint64_t changes = 0;    // Incremented for each new topology and each new leader.
-  bool retries_writes = false;  // True if some shard is durable.
+  std::uint64_t changes = 0;  // Incremented for each new topology and each new leader.
+  // True if some shard is durable, so that writes have stamps and may be retried.
+  bool retries_writes = false;
   bool has_one_shard = false;
 };
 
 class Order {
  public:
+  // kSetAside makes the command wait, but lets later commands overtake it. kHold makes the later commands
+  // wait too. kSendInChain sends the command as part of a chain (rule 5).
   enum class Verdict : std::uint8_t { kSend, kSendInChain, kSetAside, kHold };
   struct Command {
     const CommandRow& row;
-    std::uint64_t order;
+    std::uint64_t order;  // The command's sequence number among the commands of its client.
     Slot slot;
-    // Null if the command has no request yet. In that case `slot` is its only slot.
+    // The command's request. If there is none yet, this is null, and `slot` is the command's only slot.
     const UpstreamRequest* request = nullptr;
     // True if the command may be sent ahead of a held PUBLISH, because it works on keys and cannot publish.
     bool may_pass_held_messages = false;
@@ -56,7 +59,8 @@ class Order {
     bool is_kept_read = false;
     // True if the command may publish while an earlier PUBLISH is in flight.
     bool may_overtake_message = false;
-    // True if the command can be appended to the chained commands that are being sent (rule 5).
+    // True if the command may join the current chain, in which each command is executed only if the shard has
+    // stored the reply to the previous command (rule 5).
     bool fits_chain = false;
 
     SlotSpan slots() const { return request != nullptr ? request->slots() : SlotSpan(&slot, 1); }
@@ -96,12 +100,14 @@ class Order {
   // Returns true if the held commands may be sent. After a change of route, the commands in flight must
   // return first (rule 1).
   bool may_begin_wave() const { return backlog_.outstanding == 0 || is_route_settled(); }
+  // Returns true if no command waits for a retry, and no leader or slot has changed under a command in
+  // flight.
   bool is_route_settled() const {
     return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
            (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
   }
-  // Returns true if exactly `held` commands are queued, all others have been sent by the current route, and
-  // none is expected to come back.
+  // Returns true if exactly `held` commands wait in the queue, and the router does not expect to retry any
+  // other command of the client.
   bool is_settled(std::size_t held = 0) const {
     return !backlog_.is_routing && backlog_.queue.size() == held && !backlog_.has_chain() &&
            is_route_settled();
@@ -115,6 +121,8 @@ class Order {
   static bool orders_reads();
   static bool orders_pushes();
 
+  // Returns true if the command conflicts with an earlier command, and one of the two uses several links
+  // (rule 3).
   bool waits_for_barrier(const Command& command) const {
     return backlog_.barriers > 0 && has_barriers() && backlog_.any_of([&](const UpstreamRequest& other) {
       return other.origin.order < command.order && other.place != RequestPlace::kBlocked &&
@@ -168,9 +176,9 @@ class Order {
     });
   }
 
-  // Returns true if the command must be chained to the previous commands (rule 5). Once a chain has begun,
-  // all later writes join it, and so do reads of its slots. Otherwise they would overtake the chain if it had
-  // to be retried.
+  // Returns true if the shard may execute the command only if it has stored the reply to the previous
+  // command. Such commands form a chain (rule 5). Once a chain has begun, all later writes join it, and so do
+  // reads of its slots. Otherwise they would overtake the chain if it had to be retried.
   bool needs_chain(const Command& command) const {
     if (wave_ == nullptr) return false;
     if (!command.row.is_read_only()) return wave_->has_chain();

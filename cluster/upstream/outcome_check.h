@@ -20,8 +20,8 @@ namespace ringhold {
 
 class OutcomeCheck final : public StandIn {
  public:
-  // Replaces `request`, which is freed. Preconditions: the router has stamped the request for `shard`, and
-  // the request is outstanding but not held by any ShardUpstream.
+  // Starts the check for the write in `request`, and frees `request`. Preconditions: the router has stamped
+  // the request for `shard`, and the request is outstanding but not held by any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
   using StandIn::StandIn;

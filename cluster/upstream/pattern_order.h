@@ -44,19 +44,25 @@ class PatternOrder final : private ReplySink {
     TopologyVersion version;  // The topology version when the message arrived.
     std::size_t bytes() const { return sizeof(HeldMessage) + channel.size() + text.size(); }
   };
+  // Sends a cheap command to every shard. A shard's reply proves that its earlier Pub/Sub messages have
+  // arrived.
   void probe_shards();
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void deliver_held(TopologyVersion up_to);
 
   Router& router_;
+  // Sends the client's subscriptions, and the probes that must follow them on the same links.
   Sender& sender_;
   SubscriptionHandler& handler_;
-  // The newest topology for which no messages from earlier owners are still in transit.
+  // Every Pub/Sub message that a shard published under an older topology than this one has arrived, or will
+  // be dropped.
   TopologyPtr drained_topology_;
-  // The topology for which the shards are being probed. It replaces `drained_topology_` once they have all answered.
+  // The topology that was current when probe_shards() was called. It replaces `drained_topology_` when all
+  // shards have answered.
   TopologyPtr probed_topology_;
-  std::size_t missing_answers_ = 0;
-  std::set<std::string> unanswered_shards_;  // The shards whose older messages may still be in transit.
+  std::size_t missing_answers_ = 0;  // The number of shards that have not answered probe_shards() yet.
+  // The shards that have failed to answer a probe, or have left. Their old messages may still arrive.
+  std::set<std::string> unanswered_shards_;
   std::deque<HeldMessage> held_messages_;
   std::size_t held_bytes_ = 0;
   BufferMemory::Reservation reserved_memory_;

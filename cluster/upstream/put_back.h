@@ -39,8 +39,8 @@ class PutBack final : private ReplySink {
  public:
   using AfterAttempt = std::function<void(bool is_last)>;
 
-  // `retried_bytes` is the total size of this event loop's PutBack commands that were refused and are being
-  // retried.
+  // `retried_bytes` is a counter that all PutBack objects of an event loop share. It holds the total size of
+  // their commands that wait for a retry.
   PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient& popping_client,
           std::vector<std::string> command);
   ~PutBack() override;
@@ -62,10 +62,10 @@ class PutBack final : private ReplySink {
 
   Router& router_;
   std::size_t& retried_bytes_;
-  ClientPipeline sender_;
+  ClientPipeline sender_;  // Sends `command_` to the key's shard.
   Database database_;
-  std::uint64_t session_;  // See PoppingClient.
-  std::vector<std::string> command_;
+  std::uint64_t session_;             // See PoppingClient.
+  std::vector<std::string> command_;  // The command that pushes the elements back.
   // True once the elements are back. `command_` then only restores the key's expiry.
   bool are_elements_restored_ = false;
   AfterAttempt after_attempt_;
@@ -73,7 +73,8 @@ class PutBack final : private ReplySink {
   Stamp stamp_;
   bool is_stamped_ = false;  // True if the last attempt had a stamp.
   MonoTime sent_at_{};
-  // Set while an attempt may have been executed. The shard recognises a retry until this time.
+  // Set if the shard may have executed the command already. The shard recognises a retry by its stamp until
+  // this time. A later retry could push the elements twice.
   std::optional<MonoTime> recognised_until_;
   std::chrono::milliseconds retry_pause_ = limits::kPutBackPauseMin;
   int retries_ = 0;

@@ -27,8 +27,8 @@ class RecentEffects {
     if (commands_.size() >= 2 * limits::in_flight_commands_max) forget_oldest(commands_.size() / 2);
     commands_.push_back(command);
   }
-  // Call this when the client has no unanswered commands. `end` must be greater than the sequence number
-  // (`order`) of every command so far.
+  // Drops all recorded commands. Call this when the client has no unanswered commands. `end` must be greater
+  // than the sequence number (`order`) of every command so far.
   void forget_all(std::uint64_t end) {
     highest_forgotten_order_ = end - 1;
     commands_.clear();
@@ -40,6 +40,7 @@ class RecentEffects {
     return commands_.capacity() > kIdleCapacityMax ? commands_.capacity() * sizeof(Command) : 0;
   }
 
+  // Returns true if a later command of the client may already have taken effect on the slot of `late`.
   bool may_have_overtaken(const Command& late) const {
     return highest_forgotten_order_ > late.order ||
            std::ranges::any_of(commands_, [&late](const Command& one) {

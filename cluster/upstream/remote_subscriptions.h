@@ -25,8 +25,8 @@ class RemoteSubscriptions final : private ReplySink {
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
       : router_(router), sender_(router, client), handler_(handler) {}
 
-  // Registers a subscription. `home` is the client's database, as in ChannelName. It must be the same for all
-  // subscriptions that exist at the same time.
+  // Registers a subscription. `home` is the database to which the channel belongs (ChannelName::home). It
+  // must be the same for all subscriptions that exist at the same time.
   void begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant, Database home);
   void end(std::uint64_t id);
   // Registers subscriptions at new shards.
@@ -37,8 +37,8 @@ class RemoteSubscriptions final : private ReplySink {
     return kind == ChannelKind::kPattern || is_feed(kind) ||
            (kind == ChannelKind::kChannel && is_about_keys(name));
   }
-  // Returns the memory, here and in the session, for `registrations` registrations whose names have
-  // `name_bytes` in total.
+  // Estimates how much memory this object and the client's session need for subscriptions. `registrations`
+  // counts each subscription once for each of its shards. `name_bytes` is the total size of their names.
   static std::size_t bytes_for(std::size_t registrations, std::size_t name_bytes) {
     return registrations * (limits::kUpstreamRequestBytes + limits::kKiB / 2) +
            name_bytes * limits::kKeptCommandCopies;
@@ -52,16 +52,21 @@ class RemoteSubscriptions final : private ReplySink {
     std::string name;
     ChannelKind kind = ChannelKind::kChannel;
     bool is_everywhere = false;
-    bool is_confirmed = false;  // True once the handler has been notified.
-    // The request tag for each shard. A subscription at a single shard uses the name "".
+    bool is_confirmed = false;  // True once the handler has been told the result of subscribing.
+    // The id of the request that registers the subscription at each shard, keyed by shard name. A
+    // subscription at a single shard uses the name "".
     std::map<std::string, std::uint64_t> tags;
-    std::set<std::uint64_t> unanswered_tags;  // The tags that have not been answered yet.
+    // The ids in `tags` whose shards have not confirmed the subscription yet.
+    std::set<std::uint64_t> unanswered_tags;
   };
 
   void subscribe_at(std::uint64_t id, Subscription& subscription, const std::string& shard,
                     bool keeps_retrying);
   void subscribe_everywhere(std::uint64_t id, Subscription& subscription);
+  // Records that a shard has accepted the subscription, or has refused it with `error`.
   void record_answer(std::uint64_t id, Subscription& subscription, std::uint64_t tag, std::string_view error);
+  // Records that a shard has dropped an ended subscription. Notifies the handler when all shards have done
+  // so.
   void record_end(std::uint64_t tag);
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_waiting(std::uint64_t tag) override;
@@ -70,16 +75,18 @@ class RemoteSubscriptions final : private ReplySink {
   void on_event_skipped(std::uint64_t tag) override;
 
   Router& router_;
-  // A separate sender, so that the client's commands do not wait for a shard that is down.
+  // Sends the subscriptions to the shards. The client's commands use another Sender, so they do not wait if a
+  // subscription's shard is down.
   Sender sender_;
   SubscriptionHandler& handler_;
   Database database_;
   std::unique_ptr<PatternOrder> pattern_order_;  // Null until the first pattern.
   std::map<std::uint64_t, Subscription> subscriptions_;
+  // Maps the id of each request to the id of its subscription.
   std::unordered_map<std::uint64_t, std::uint64_t> id_by_tag_;
-  std::unordered_map<std::uint64_t, std::uint64_t>
-      ending_id_by_tag_;  // Like `id_by_tag_`, for subscriptions after end().
-  // For each ending subscription, the number of missing answers.
+  // Like `id_by_tag_`, for subscriptions after end().
+  std::unordered_map<std::uint64_t, std::uint64_t> ending_id_by_tag_;
+  // For each ended subscription, the number of shards that have not confirmed its end yet.
   std::unordered_map<std::uint64_t, std::size_t> missing_end_answers_;
   std::uint64_t next_tag_ = 0;
 };

@@ -27,6 +27,7 @@ inline bool fits_into_run(const CommandRow& row) {
 
 struct RunCommand {
   const CommandRow* row = nullptr;
+  // The id that the ReplySink gets back with this command's reply. It is not a hash tag.
   std::uint64_t tag = 0;
   // The command's sequence number among the commands of its client.
   std::uint64_t order = 0;
@@ -42,6 +43,7 @@ class Run {
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }
   bool has_writes() const { return has_writes_; }
+  // Returns true if one of the commands is a write that later list and stream pushes wait for (pushes.h).
   bool holds_back_pushes() const { return holds_back_pushes_; }
   // Returns the part of the request's arguments that belongs to one command.
   std::string_view arguments_of(std::size_t index, std::string_view all) const {
@@ -71,7 +73,9 @@ class Run {
   std::vector<RunCommand> commands_;
   std::size_t unanswered_ = 0;
   bool has_reads_ = false;
+  // True if one of the commands is a write.
   bool has_writes_ = false;
+  // True if later pushes have to wait for one of the commands. See is_awaited_by_pushes().
   bool holds_back_pushes_ = false;
 };
 

@@ -17,6 +17,7 @@ namespace ringhold {
 
 class SendWindow {
  public:
+  // Describes the replies to commands that were sent together.
   struct Replies {
     std::uint64_t end;  // One more than the number of the last command that was answered.
     // The value of head() when the commands were sent.
@@ -28,6 +29,7 @@ class SendWindow {
   // waiting for a lock.
   std::uint64_t head() const { return head_; }
   void advance_to(std::uint64_t number) { head_ = std::max(head_, number); }
+  // Returns true if the command with this number may be sent now.
   bool admits(std::uint64_t number) const { return number < head_ + size_; }
 
   // Adjusts the window to the latency of these replies. Call this before advancing head() past them.
@@ -41,8 +43,8 @@ class SendWindow {
   }
 
  private:
-  std::uint64_t head_ = 1;
-  std::uint64_t size_ = limits::kSendWindowInitial;
+  std::uint64_t head_ = 1;                           // The number of the first command in the server's queue.
+  std::uint64_t size_ = limits::kSendWindowInitial;  // The maximum number of commands in that queue.
 };
 
 }  // namespace ringhold

@@ -151,8 +151,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   delivery.began_at = command.waits_since.value_or(delivery.began_at);
 }
 
-// The new stamp acknowledges the previous flush. That flush has ended, because later commands always wait for
-// a flush.
+// The new stamp tells the shards that they may drop their replies to the previous flush. That is safe because
+// every command waits for earlier flushes, so the previous flush has ended.
 Stamp Sender::next_flush_stamp() {
   if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
@@ -171,8 +171,8 @@ Stamp Sender::next_flush_stamp() {
 }
 
 // Returns the shard and slot that the request may have changed. In an unsharded database, and without a
-// topology, a script may use any key. A transaction across shards needs only the slot that routes it
-// recorded, because commands on its other slots wait for it and cannot be reordered.
+// topology, a script may use any key, so no slot is returned. For a transaction across shards, only the slot
+// that routes it is returned. That is enough, because commands on its other slots wait for the transaction.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
   const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
   const bool has_one_slot =

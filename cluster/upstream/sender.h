@@ -39,7 +39,8 @@ struct ClientCommand {
   bool fails_if_unreachable = false;
   std::optional<MonoTime> waits_since = std::nullopt;  // When the client began to block.
 
-  // A client with a node's certificate does not get a node's rights, because those are only for peers.
+  // Returns the settings with which the shard executes the command. The role is at most kAdmin, even for a
+  // client with a node's certificate, because a node's rights are only for links between servers.
   ClientContext context() const { return {resp, std::min(role, Role::kAdmin), database, tracking}; }
 };
 
@@ -55,12 +56,13 @@ class Sender {
   void set_tenant(TenantId tenant) { tenant_ = tenant; }
   // `on_sent` is called when the last held command has been sent. It may submit further commands.
   void set_on_sent(std::function<void()> on_sent) { on_sent_ = std::move(on_sent); }
-  // `reserve` is asked for memory before a command is copied for many shards, and before their replies are
-  // gathered.
+  // The sender calls `reserve` to obtain memory before it copies a command for many shards, and before it
+  // collects their replies.
   void set_reserve(std::function<bool(std::size_t bytes)> reserve) { reserve_memory_ = std::move(reserve); }
 
   // Sends a command for which is_for_shards() is true. `args` is copied. The sink gets exactly one
-  // on_reply(), possibly before this function returns.
+  // on_reply(), possibly before this function returns. The caller chooses `tag`, and gets it back with the
+  // reply. All other functions identify the command by that number too.
   void submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   // These two functions send any command to the owner of a slot, or to a named shard.
   virtual void submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag);
@@ -87,13 +89,14 @@ class Sender {
 
   std::uint64_t client() const { return client_; }
   TenantId tenant() const { return tenant_; }
+  // Returns true if a blocking command is unanswered.
   bool has_waits() const { return !blocking_requests_.empty(); }
   // Returns the session id in the stamps of this sender's blocking commands.
   std::uint64_t wait_session() const { return wait_stamp_.session; }
   const Backlog& backlog() const { return backlog_; }
   bool idle() const { return backlog_.requests == 0; }
-  // Returns true if some commands have not been sent yet, or were sent on a condition that may fail (rule 6
-  // of order.h).
+  // Returns true if some commands have not been sent yet, or if a shard may still send commands back because
+  // it could not store an earlier reply (rule 6 of order.h).
   bool has_unsent() const { return backlog_.queue.size() > backlog_.retries || backlog_.has_chain(); }
   std::size_t held_bytes() const {
     return backlog_.argument_bytes + gathered_bytes_ + recent_effects_.held_bytes() +
@@ -110,10 +113,11 @@ class Sender {
   // Called when the request has been routed to `upstream`. Returns false if the request is held again
   // instead.
   virtual bool on_routed(UpstreamRequest& /*request*/, ShardUpstream& /*upstream*/) { return true; }
+  // Called when a shard has sent back a command because it had not stored the reply to the previous command.
   virtual void on_chain_broken() {}
-  // These functions send the queued commands that no longer need to wait. release_if_clear() may defer this
-  // until later in the event-loop turn. If it is called while the queue is being sent, the queue is examined
-  // again afterwards, even though it is empty at that moment.
+  // These two functions send the queued commands that no longer need to wait. release_if_clear() may defer
+  // the sending until later in the event-loop turn. If the queue is being sent already, release_if_clear()
+  // makes the sender examine the queue once more afterwards.
   void release_if_clear() {
     if (!backlog_.queue.empty() || backlog_.is_routing) release_now_or_soon();
   }
@@ -149,13 +153,14 @@ class Sender {
     for (const RunCommand& one : commands)
       recent_effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
+  // Returns true if a later command of the client may already have taken effect on the request's slot.
   bool was_overtaken(const UpstreamRequest& request) const;
-  // Returns the number that tags the sender's current commands, so that a shard which sends one back as too
-  // late can also send back the rest (README.md#late-commands). Returns 0 if this sender's commands are
-  // unordered.
+  // Returns the series number that is sent with each command. If a shard sends a command back as too late, it
+  // also sends back the later commands with the same number (README.md#late-commands). Returns 0 if this
+  // sender does not keep its commands in order.
   std::uint32_t series() const { return series_; }
-  // Called when a shard is sending back all remaining commands with the current series() number. The number
-  // changes once all of them have come back.
+  // Called when a shard begins to send back all commands that carry the current series() number. The sender
+  // switches to a new number when all those commands have come back.
   void end_series() { has_series_ended_ = true; }
   // Returns the deadline for commands that wait behind a command whose own deadline was extended.
   MonoTime extended_deadline() const { return extended_deadline_; }
@@ -164,12 +169,15 @@ class Sender {
   // --- for a StandIn ---
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void route_all(std::span<UpstreamRequest* const> requests);
+  // Creates a StandIn of the type `Kind` that replaces `request`. This sender owns the StandIn.
   template <typename Kind>
   Kind& add_stand_in(const UpstreamRequest& request) {
     return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
   }
   void remove_stand_in(const ReplySink& stand_in);
   bool reserve(std::size_t bytes) const { return !reserve_memory_ || reserve_memory_(bytes); }
+  // Records that the replies which a StandIn has collected have changed their size from `before` to `now`
+  // bytes.
   void count_gathered(std::size_t before, std::size_t now) { gathered_bytes_ += now - before; }
   // next_flush_stamp() returns the stamp for a new FLUSHDB or FLUSHALL, without a sequence number.
   // next_flush_part() returns the sequence number for the flush's next request to a shard.
@@ -184,14 +192,19 @@ class Sender {
 
   Router& router_;
   Backlog backlog_;
+  // The sequence number of the next command.
   std::uint64_t next_order_ = 0;
+  // Selects which of the parallel links to each shard this sender uses. See LaneLoads.
   std::uint32_t lane_ = 0;
+  // See series().
   std::uint32_t series_ = 0;
   // True if later commands were allowed to overtake a held command since the sender was last idle.
   bool has_set_aside_ = false;
 
  private:
-  // ClientPipeline overrides these four functions to keep the commands in order.
+  // ClientPipeline overrides these four functions to keep the commands in order. holds() returns true if a
+  // new request must wait in the queue. may_begin_wave() returns true if the queued requests may be sent now,
+  // and send_wave() sends them.
   virtual bool holds(UpstreamRequest& /*request*/) { return backlog_.is_routing || !backlog_.queue.empty(); }
   virtual bool awaits_replies() const { return false; }
   virtual bool may_begin_wave() const { return true; }
@@ -201,40 +214,50 @@ class Sender {
   // is wrapped already. `key` is the command's first key.
   void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // Gives a blocking command its stamp and its time limits.
   void begin_wait(UpstreamRequest& request, const ClientCommand& command);
+  // Cancels all commands except the blocking commands.
   void cancel_all_but_waits();
   void become_idle();
+  // Switches to a new series() number if end_series() was called and no request is outstanding.
   void begin_series_if_due();
   RecentEffects::Command scope_of(const UpstreamRequest& request) const;
   void release_now_or_soon();
+  // Returns true if the queue has commands that may be sent now.
   bool may_release() const;
 
   std::uint64_t client_;
   TenantId tenant_ = kNoTenant;
   bool is_busy_ = false;  // True while LaneLoads counts this sender as having commands in flight.
+  // True if the sender must not switch to other links. See keep_lane().
   bool keeps_lane_ = false;
+  // True from end_series() until the sender switches to a new series() number.
   bool has_series_ended_ = false;
+  // True if retries may be sent although the route has not changed. See allow_retry().
   bool may_retry_ = false;
+  // True from begin_retry_pause() until allow_retry().
   bool is_in_retry_pause_ = false;
   bool is_release_scheduled_ = false;  // True if the router is going to call release().
-  bool needs_another_release_ =
-      false;  // True if commands have arrived or ended while the queue was being sent.
+  // True if commands have arrived or ended while the queue was being sent.
+  bool needs_another_release_ = false;
   // The total size of the replies collected so far for commands that went to several shards.
   std::size_t gathered_bytes_ = 0;
-  std::unordered_map<std::uint64_t, UpstreamRequest*>
-      blocking_requests_;  // The blocking commands, keyed by tag.
-  Stamp wait_stamp_;       // The stamp of the last blocking command.
-  Stamp flush_stamp_;      // The stamp of the last request that a FLUSHDB or FLUSHALL sent to a shard.
+  // The blocking commands, keyed by tag.
+  std::unordered_map<std::uint64_t, UpstreamRequest*> blocking_requests_;
+  Stamp wait_stamp_;   // The stamp of the last blocking command.
+  Stamp flush_stamp_;  // The stamp of the last request that a FLUSHDB or FLUSHALL sent to a shard.
   std::function<void()> on_sent_;
   std::function<bool(std::size_t)> reserve_memory_;
   RightsCheck rights_check_;
-  // `rights_check_` applies to commands with a lower sequence number than this.
+  // `rights_check_` applies only to the commands whose sequence number is lower than this.
   std::uint64_t rights_check_below_order_ = 0;
   RecentEffects recent_effects_;
   MonoTime extended_deadline_{};
   MonoTime first_timeout_at_{};  // When the first of the current consecutive timeouts happened.
   MonoTime last_timeout_at_{};
-  std::vector<std::uint32_t> key_positions_;  // Scratch space.
+  // The positions of the keys in the current command. This is a member only to avoid allocations.
+  std::vector<std::uint32_t> key_positions_;
+  // The objects that produce the reply to one command from several requests. See StandIn.
   std::vector<std::unique_ptr<ReplySink>> stand_ins_;
 };
 

@@ -189,8 +189,8 @@ void SpreadWait::await_duplicate_streams() {
   }
 }
 
-// The streams are read one after the other, because the stamp of each read acknowledges the reply to the
-// previous read.
+// The streams are read one after the other. The stamp of each read lets the shard drop its stored reply to
+// the previous read, so that reply must have arrived first.
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_duplicate_streams();
   const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);

@@ -34,10 +34,10 @@ class StandIn : public ReplySink {
   }
 
   Router& router_;
-  Sender& sender_;
+  Sender& sender_;  // The Sender of the replaced request. It owns this object.
   const CommandRow& row_;
   RequestState original_;  // A copy of the replaced request's state.
-  ByteBuffer arguments_;
+  ByteBuffer arguments_;   // The encoded arguments of the replaced request.
 };
 
 }  // namespace ringhold

@@ -17,8 +17,8 @@ void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes
   const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
   std::vector<std::uint32_t> keys;
   if (!key_positions(*request.row, args, keys) || keys.empty()) return;
-  // This command has acknowledged the client's previous blocking command at the same shard, so its receipt
-  // replaces the previous receipt.
+  // The shard has already dropped its reply to the client's previous blocking command, when this command
+  // arrived. So the new receipt replaces any unsent receipt for that command.
   Receipt& receipt = receipts_[{request.stamp.session, request.attempt.shard_index}];
   reply_bytes_ += reply_bytes - receipt.reply_bytes;
   receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.context.database,

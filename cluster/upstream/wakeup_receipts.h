@@ -28,9 +28,10 @@ class WakeupReceipts final : private ReplySink {
   void add(const UpstreamRequest& request, std::size_t reply_bytes);
 
  private:
+  // The data that is needed to confirm the arrival of one reply.
   struct Receipt {
-    std::uint64_t sequence = 0;
-    std::string key;  // Routes the receipt to the right shard, even after a slot migration.
+    std::uint64_t sequence = 0;  // The sequence number in the stamp of the blocking command.
+    std::string key;             // Routes the receipt to the right shard, even after a slot migration.
     Database database;
     TenantId tenant = kNoTenant;
     std::size_t reply_bytes = 0;
@@ -40,10 +41,12 @@ class WakeupReceipts final : private ReplySink {
   void on_reply(std::uint64_t /*tag*/, const TypedReply& /*reply*/, std::string_view /*arguments*/) override {
   }
 
-  Sender sender_;
+  Sender sender_;  // Sends the receipts to the shards.
   std::unique_ptr<Timer> send_timer_;
-  std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;  // Keyed by session and shard.
-  std::size_t reply_bytes_ = 0;                                          // The sum over `receipts_`.
+  // The receipts that have not been sent yet, keyed by the stamp's session id and the shard's index.
+  std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;
+  // The total size of the replies that `receipts_` will confirm.
+  std::size_t reply_bytes_ = 0;
 };
 
 }  // namespace ringhold

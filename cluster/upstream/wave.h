@@ -12,8 +12,8 @@
 
 namespace ringhold {
 
-// A set of slots. Slots of different databases may share a bit. At worst, that makes a shard store a read's
-// reply, or delays a write, unnecessarily.
+// A set of slots, stored as a bitmap. Slots of different databases may share a bit, so intersects() may
+// wrongly return true. That is harmless: it only makes a shard store a read's reply, or delays a write.
 class SlotMask {
  public:
   void add(SlotSpan slots) {
@@ -60,12 +60,13 @@ class UnitSet {
   }
 
  private:
+  // Indexed by unit_of(), which numbers the slots and the unsharded databases. Empty if the set is empty.
   std::vector<bool> has_unit_;
 };
 
-// The unanswered writes that a push has to wait for. A push stays in order with the writes to its own slot or
-// unsharded database anyway. So it is enough to know the oldest write, and the oldest write that goes
-// elsewhere.
+// The unanswered writes that an LPUSH, RPUSH or XADD has to wait for (rule 7 of order.h). Such a push already
+// stays in order with the writes to its own slot or unsharded database. So this class records only two
+// writes: the oldest write, and the oldest write to a different slot or database.
 class AwaitedWrites {
  public:
   void add(const UpstreamRequest& request) {
@@ -76,6 +77,7 @@ class AwaitedWrites {
         add(command.order, unit_of(command.slot));
     }
   }
+  // Returns true if a write to a slot other than `slot` has a lower sequence number than `order`.
   bool has_write_elsewhere_before(std::uint64_t order, Slot slot) const {
     return (unit_of_oldest_ == unit_of(slot) ? oldest_order_elsewhere_ : oldest_order_) < order;
   }
@@ -89,27 +91,38 @@ class AwaitedWrites {
     unit_of_oldest_ = unit;
   }
 
-  std::uint64_t oldest_order_ = UINT64_MAX;
+  std::uint64_t oldest_order_ = UINT64_MAX;      // The sequence number of the oldest write.
   std::optional<std::uint32_t> unit_of_oldest_;  // The slot or unsharded database of the oldest write.
+  // The sequence number of the oldest write to any other slot or unsharded database.
   std::uint64_t oldest_order_elsewhere_ = UINT64_MAX;
 };
 
+// A summary of one client's unanswered commands, kept up to date during one pass over its queued commands.
 struct Wave {
   std::uint64_t oldest_write = UINT64_MAX;  // The sequence number of the oldest unanswered write.
-  AwaitedWrites awaited_writes;             // Empty unless a push is among the commands being sent.
-  // The slots and unsharded databases of the pushes that stay held, and of the commands behind those pushes.
+  // The writes that pushes have to wait for. Empty unless `has_push` is true.
+  AwaitedWrites awaited_writes;
+  // The slots and unsharded databases on which a list or stream push must keep waiting. Later commands on
+  // these slots wait too.
   UnitSet held_push_slots;
   // The slots of the unanswered reads whose replies the shards do not store.
   SlotMask unkept_reads;
+  // The slots of the chained commands. A shard executes a chained command only if it has stored the reply to
+  // the previous command (rule 5 of order.h).
   SlotMask chained_slots;
   // For each shard, the stamp of the last chained command (rule 5 of order.h).
   std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
   std::optional<std::uint64_t> last_chained;  // The sequence number of the last chained command.
+  // The number of commands that this pass has chained.
   std::size_t chained = 0;
+  // The number of reads whose replies the shards are asked to store.
   std::size_t kept_read_count = 0;
   bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
+  // True if the queued commands include a list or stream push that may have to wait for earlier writes.
   bool has_push = false;
+  // True if a PUBLISH has had to stay in the queue.
   bool has_held_message = false;
+  // True if a command has had to stay in the queue, and no later command may overtake it.
   bool has_ended = false;
 
   bool has_chain() const { return !chain_ends.empty(); }
@@ -117,6 +130,7 @@ struct Wave {
     if (request.has_writes()) oldest_write = std::min(oldest_write, request.origin.order);
     if (has_push) awaited_writes.add(request);
   }
+  // Adds the slots of the request's reads to `unkept_reads`, unless the shard stores their replies.
   void add_unkept_reads(const UpstreamRequest& request) {
     if (!request.has_reads() || request.attempt.chain != StampSharing::kNone) return;
     if (!request.is_run()) unkept_reads.add(request.slots());

@@ -59,12 +59,12 @@ class BlockedClients final : public HeldRequests,
   // Ends the wait with a nil reply, unless an element is already being taken for the client.
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
-  // Drops the connection's clients that have not been woken. Returns how many clients will still get a
-  // callback.
+  // Drops the clients of one connection, except those for which a pop is in progress. Returns the number of
+  // clients that will still get a callback.
   std::size_t release(const HeldRequestHandler& handler);
   std::size_t size() const { return clients_.size(); }
-  // Returns true if the command may be a retry, for which an element has already been taken. A lock must not
-  // delay such a retry.
+  // Returns true if an element may already have been popped under this stamp, so that the command is a retry.
+  // A retry only fetches the earlier reply, so it must not wait for a lock.
   bool may_be_retry(const Stamp& stamp);
   // Like may_be_retry(), but also true if the original command is still held here and its pop is in the log.
   bool may_have_taken(const Stamp& stamp);
@@ -91,20 +91,24 @@ class BlockedClients final : public HeldRequests,
   struct Client {
     // Null if the connection has closed while the client's command is being executed.
     HeldRequestHandler* handler = nullptr;
-    std::uint64_t request = 0;
-    std::string arguments;  // The command, encoded by encode_arguments().
+    std::uint64_t request = 0;  // The id by which `handler` knows the command.
+    std::string arguments;      // The command, encoded by encode_arguments().
     RespVersion resp = RespVersion::k2;
     Database database;
     Stamp stamp;
+    // Identifies the client to the shard, which orders the command after that client's earlier writes.
     std::uint64_t sender = 0;
-    // For each stream queue, the ID after which the client reads. See reads_after().
+    // For each stream that the client waits on, the entry ID after which it reads. See reads_after().
     std::vector<StreamId> after;
-    // True if the command will be executed unchanged, without its internal wrapper, because it only reads or
-    // will fail.
+    // True if the command is executed exactly as the client sent it, instead of inside the internal command
+    // TAKE_TURN. This applies to commands that only read, and to commands that will fail.
     bool runs_as_sent = false;
-    // True if the command is an XREAD that has to follow the new entry through the log.
+    // True if the command is an XREAD that is submitted to the log directly after an XADD, so that no later
+    // write can remove the new entry first.
     bool reads_by_log = false;
-    bool is_unannounced = false;  // See HeldRequest.
+    // True if the client's proxy has not been told yet that the command blocks.
+    bool is_unannounced = false;
+    // True if the client has timed out or left. It gets nil, unless a pop in progress finds an element.
     bool is_cancelled = false;
     bool is_one_shot = false;  // True if the command checks its keys only once, and does not block.
     // The number of the command's current execution, or 0 if it is not being executed.
@@ -113,12 +117,14 @@ class BlockedClients final : public HeldRequests,
     // a lock.
     bool bypasses_lock = false;
     bool has_no_reply = false;  // True if the last execution that bypassed a lock found no recorded reply.
-    // The number of times that the command was executed before its commit and found nothing.
+    // How often the command has run in an uncommitted batch and found no element. This number tells the
+    // result of the current execution from the results of those executions.
     std::uint16_t round = 0;
     // The remaining fields are used by Offers, for clients whose keys are in several slots.
-    // True if the client is only told about an element, and pops it later. False for XREAD, which is executed
-    // directly.
+    // True if the client is only told that an element is available, and pops the element with a later
+    // request. This is false for XREAD, which is executed directly.
     bool is_offer = false;
+    // True if the client has not been told yet whether its key has an element.
     bool owes_first_answer = false;
     // True for BLMOVE and similar commands, whose pop would fail on a key of another type.
     bool moves = false;
@@ -131,12 +137,13 @@ class BlockedClients final : public HeldRequests,
     // For each of the client's queues, the index of its key in the command.
     std::vector<std::size_t> key_indexes = {};
   };
-  // The clients that were woken but have to wait for a locked slot. The keys are kept even if the clients
-  // leave, because other clients may be waiting on those keys.
+  // The clients that could not be served because their slot is locked, and the keys that they wait on. A key
+  // stays in the set even if its client leaves, because other clients may be waiting on that key.
   struct DeferredWakeups {
     std::set<Id> clients;
     std::set<NamedKey> keys;
   };
+  // A reply or an event that is waiting to be passed to a client's connection.
   struct Outcome {
     HeldRequestHandler* handler;
     std::uint64_t request;
@@ -154,23 +161,35 @@ class BlockedClients final : public HeldRequests,
   Id enqueue(const WaitingCommand& command, const HeldRequest& held, HeldRequestHandler& handler,
              std::uint64_t request);
   bool follows_own_write(Id id);
+  // Returns true if one of the client's keys holds a value of the wrong type.
   bool has_wrong_type(Id id);
+  // Returns true if the command is an XREADGROUP that asks for its consumer's pending entries.
   bool reads_history(Id id) const;
   // Returns the error that the command gets instead of waiting, or an empty string. Does not check for a
   // wrong type.
   std::string error_instead_of_wait(Id id, const CommandRow& row, std::span<const std::string_view> args);
+  // Records that a pop is in progress whose reply this server will not deliver.
   void record_lost_wakeup(const Stamp& stamp);
   std::size_t count_elements(const QueueName& name);
+  // Wakes and serves the clients that wait on `ready_keys_`.
   void serve_ready_keys();
+  // Wakes as many of the queue's clients as its key has elements for.
   void serve_queue(const QueueName& name);
+  // Like serve_queue(), for a queue that a client has just joined.
   void serve_new_client(const QueueName& name);
+  // Wakes each XREAD client of the queue for which the stream has new entries.
   void serve_readers(const QueueName& name);
+  // Like serve_queue(), for XREADGROUP clients. They get an error if their consumer group no longer exists.
   void serve_group(const QueueName& name);
   // Returns the time until a pending entry can be claimed, or nullopt if no entry is pending. This is for
   // XREADGROUP with CLAIM, whose entries become available without any command.
   std::optional<std::int64_t> ms_until_idle(Id id);
+  // Wakes the XREADGROUP clients with CLAIM for which a pending entry has been idle long enough.
   void wake_for_idle_entries();
+  // Wakes the clients of the keys that a submitted command pushes to, so that their pops follow it in the
+  // log.
   void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
+  // Executes the commands of the woken clients.
   void run_wakeups();
   // Returns true if the woken client's slot is locked. In that case the client goes back to waiting, and is
   // woken again when the slot is unlocked.
@@ -179,13 +198,18 @@ class BlockedClients final : public HeldRequests,
   void end_execution(Client& client);
   // Answers the woken client, or lets it wait again, according to the outcome of its command.
   void finish_wakeup(Id id, CommandEnd end, std::string_view text);
+  // Tells the client's proxy that the command blocks, unless the proxy knows that already.
   void announce(Client& client);
+  // Records in `takes_` that elements have been popped for the client.
   void record_take(Id id, std::string_view reply);
   // Returns true if a pop for the client may be in progress, so that the client has to wait for the outcome.
   bool has_pending_take(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
+  // Sends back the blocked commands whose keys this server no longer serves.
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
+  // Schedules a callback that passes `outcomes_` to the clients' connections.
   void notify_soon();
+  // Subscribes to those events of the store that the current clients need, and to no others.
   void observe_store();
 
   World world_;
@@ -195,17 +219,20 @@ class BlockedClients final : public HeldRequests,
   WaitQueues queues_;
   RecentTakes takes_;
   std::size_t executing_count_ = 0;  // The number of woken clients whose commands are being executed.
-  // The expiry times of keys with waiting clients, as last seen while a woken client's command was executed.
+  // The expiry time of each key before a blocked client popped from it. The key regains this expiry time if
+  // the elements are put back.
   std::map<NamedKey, UnixMs> expiries_;
   std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
   Id next_id_ = 1;
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
   std::map<std::uint64_t, Id> by_session_;  // Keyed by the session id in the client's stamp.
   std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
+  // For each stream with waiting clients, the number of new entries that are on their way through the log.
   IncomingEntries incoming_entries_;
   // The woken clients and the keys that wait for each locked slot.
   std::map<Slot, DeferredWakeups> deferred_by_lock_;
-  std::deque<Outcome> outcomes_;   // The outcomes that have not been reported yet.
+  // The replies and events that have not been passed to the clients' connections yet.
+  std::deque<Outcome> outcomes_;
   std::size_t outcome_bytes_ = 0;  // An upper bound on the size of the replies in `outcomes_`.
   // The pops that the log may still apply, although nobody is waiting for their replies. A pop is identified
   // by the session id and sequence number of its stamp. The set is for look-ups, and the deque removes each
@@ -213,13 +240,18 @@ class BlockedClients final : public HeldRequests,
   using WakeupKey = std::pair<std::uint64_t, std::uint64_t>;
   std::multiset<WakeupKey> lost_wakeups_;
   std::deque<std::pair<MonoTime, WakeupKey>> lost_wakeups_by_age_;
+  // Serves the clients whose keys are in several slots.
   std::unique_ptr<Offers> offers_;
-  std::map<Id, std::int64_t>
-      min_idle_times_;  // The minimum idle time of each XREADGROUP client that uses CLAIM.
+  // The minimum idle time of each XREADGROUP client that uses CLAIM.
+  std::map<Id, std::int64_t> min_idle_times_;
+  // Calls wake_for_idle_entries().
   std::unique_ptr<Timer> idle_timer_;
   bool is_running_wakeups_ = false;
+  // True while serve_ready_keys() is running.
   bool is_serving_ = false;
+  // True if a call of serve_ready_keys() is scheduled.
   bool is_serve_scheduled_ = false;
+  // True if a call of return_unserved() is scheduled.
   bool is_check_scheduled_ = false;
   Guard guard_;
 };

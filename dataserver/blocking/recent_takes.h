@@ -37,8 +37,8 @@ class RecentTakes {
 
   explicit RecentTakes(const World& world);
 
-  // Returns the number for a blocked client's pop that is being submitted. These numbers order pops and the
-  // pushes that undo them.
+  // Returns the next sequence number for a blocked client's pop. If the elements of several pops are put
+  // back, these numbers restore their original order.
   std::uint64_t next_number() { return ++last_number_; }
   // Records a pop, replacing the previous pop with the same session id in its stamp. `expiries` has the
   // expiry times of those of the client's keys that have one. `reply` is empty if the log keeps the reply.
@@ -54,13 +54,17 @@ class RecentTakes {
  private:
   // A key, and the side of the key from which elements were popped.
   using KeySide = std::pair<NamedKey, std::string>;
+  // One pop for a blocked client.
   struct Take {
     Stamp stamp;
-    std::uint64_t number = 0;
-    MonoTime at{};
+    std::uint64_t number = 0;  // The pop's sequence number, from next_number().
+    MonoTime at{};             // When the pop was recorded.
     Expiries expiries;
+    // The reply, if this object stores it. An empty string means that there was no room for the reply.
     std::optional<std::string> reply;
-    std::optional<KeySide> returned_to;  // Set if this pop owns an entry of `returned_`.
+    // The list end to which the elements were put back. Set only if they are recorded in `returned_`.
+    std::optional<KeySide> returned_to;
+    // True if the popped elements have been put back.
     bool is_returned = false;
   };
   struct ReturnedElements {
@@ -69,20 +73,23 @@ class RecentTakes {
   };
   using Takes = std::list<Take>;
 
+  // Records in `returned_` that the elements of a pop have been put back.
   void record_return(Take& take, const KeySide& end, std::span<const std::string_view> elements);
   void forget(Takes::iterator take);
   void forget_old();
+  // Drops the oldest stored replies, until they use at most half of their memory limit.
   void drop_replies();
 
   World world_;
   std::unique_ptr<Timer> expiry_timer_;
   Takes takes_;  // Oldest first.
+  // The last pop of each client, keyed by the session id in its stamp.
   std::unordered_map<std::uint64_t, Takes::iterator> by_session_;
   // The elements that have been put back, keyed by list end and then by the number of their pop.
   std::map<KeySide, std::map<std::uint64_t, ReturnedElements>> returned_;
   std::uint64_t last_number_ = 0;
-  std::size_t reply_bytes_ = 0;
-  std::size_t returned_bytes_ = 0;
+  std::size_t reply_bytes_ = 0;     // The total size of the replies in `takes_`.
+  std::size_t returned_bytes_ = 0;  // The total size of the entries in `returned_`.
 };
 
 }  // namespace ringhold

@@ -25,13 +25,14 @@ class ReplicaAcks final : public HeldRequests {
 
  private:
   struct Wait {
-    raft::LogIndex index;
+    raft::LogIndex index;  // The log entry that the followers must have stored.
     std::uint64_t followers_wanted = 0;
     bool is_cancelled = false;
   };
   void poll();
 
   const LocalShard& shard_;
+  // The waiting clients, keyed by connection and request id.
   std::map<std::pair<HeldRequestHandler*, std::uint64_t>, Wait> waits_;
   std::unique_ptr<Timer> poll_timer_;
 };

@@ -24,7 +24,8 @@
 
 namespace ringhold {
 
-// An element goes to one client of a queue, except in kStream (XREAD), where all clients read it.
+// The kinds of value that clients can wait for. Each element goes to one client of the queue. The exception
+// is kStream (XREAD), where all clients read each entry.
 enum class QueueKind : std::uint8_t { kList, kSortedSet, kStream, kStreamGroup };
 
 inline ValueType awaited_type(QueueKind kind) {
@@ -35,7 +36,7 @@ inline ValueType awaited_type(QueueKind kind) {
 struct QueueName {
   NamedKey key;  // Declared first, so that all queues of a key sort next to each other.
   QueueKind kind = QueueKind::kList;
-  std::string group;
+  std::string group;  // The consumer group. Empty unless `kind` is kStreamGroup.
   // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const QueueName&) const = default;
 };
@@ -49,6 +50,8 @@ class WaitQueues {
 
   // Precondition: the id is new, and the names are distinct.
   void add(Id id, UnixMs since, std::vector<QueueName> names);
+  // Adds a client that prefers its earlier queues to its later queues. It has no queue until join() is
+  // called.
   void add_chooser(Id id, UnixMs since);
   // Reserves memory for `count` queues of the client.
   void reserve(Id id, std::size_t count);
@@ -61,7 +64,7 @@ class WaitQueues {
   void wake_first(const QueueName& name, std::size_t count);
   // Wakes clients until there is one woken client for each of the queue's `elements`.
   void wake_for(const QueueName& name, std::size_t elements);
-  // Returns each woken client once, in the order of their wake-ups.
+  // Returns the next woken client, or nullopt if there is none. Each wake-up is returned once, oldest first.
   std::optional<Id> next_woken();
   bool has_next_woken() const { return !woken_.empty(); }
   // Makes the elements that are reserved for a woken client available to others. The client stays woken. Must
@@ -70,8 +73,8 @@ class WaitQueues {
   // Returns a woken client to its old positions in its queues. Precondition: next_woken() has returned the
   // id.
   void requeue(Id id);
-  // For a woken client that was added with add_chooser(), returns the index in queues_of(id) of the queue
-  // that woke it. For other woken clients, returns 0.
+  // Returns the index in queues_of(id) of the queue that has woken the client. The result is always 0 unless
+  // the client was added with add_chooser().
   std::size_t chosen(Id id) const { return clients_.at(id).waiting_queue_count; }
   // Removes a woken client from all its queues except chosen(id). Only for clients that were added with
   // add_chooser().
@@ -89,7 +92,7 @@ class WaitQueues {
  private:
   struct Queue {
     Waiting waiting;
-    std::size_t claims = 0;
+    std::size_t claims = 0;   // The number of elements that are reserved for woken clients.
     std::size_t clients = 0;  // The number of clients, whether waiting or woken.
   };
   using Queues = std::map<QueueName, Queue>;
@@ -99,19 +102,23 @@ class WaitQueues {
     Waiting::iterator position;  // Valid only while the client is waiting in this queue.
   };
   struct Client {
-    UnixMs since = 0;
+    UnixMs since = 0;  // When the client began to wait.
     std::vector<QueueName> names = {};
     std::vector<Membership> memberships = {};  // In the order of `names`.
     std::size_t waiting_queue_count = 0;  // The client is waiting in its first `waiting_queue_count` queues.
-    bool is_chooser = false;
+    bool is_chooser = false;              // True if the client was added with add_chooser().
     bool is_woken = false;
-    bool has_released_claims = false;
+    bool has_released_claims = false;  // True if release_claims() has been called since the client was woken.
   };
+  // Adds the client to one queue. Returns false if the client is already in that queue.
   bool enter(Id id, Client& client, const QueueName& name);
+  // Removes a client from a queue's count, and deletes the queue if that was its last client.
   void leave(const Membership& membership);
+  // Takes the client out of the waiting lists of its queues, from the queue number `index` on.
   static void stop_waiting_from(Client& client, std::size_t index);
-  // Wakes the first client. If that client gives up an element of another queue because it prefers this
-  // queue, returns the other queue. Otherwise returns null.
+  // Wakes the first client of `queue`. A less preferred queue may have woken that client already. In that
+  // case the client gives up its element there, and this function returns that queue. Otherwise it returns
+  // null.
   Queue* wake_front(Queue& queue);
 
   std::unordered_map<Id, Client> clients_;

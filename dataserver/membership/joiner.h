@@ -57,19 +57,29 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   Replica* replica() const { return shard_.replica(); }
   Result<void> open_directory();
   void on_identity_saved(const Done& done);
+  // Passes `outcome` to the callback of start(), in a later event-loop turn.
   void end_start(const Done& done, const Result<void>& outcome);
+  // Returns a Raft membership in which this replica is the only voter.
   raft::Membership membership_of_self() const;
   void start_replica(const raft::Membership& initial, const Done& done = {});
+  // Returns true if this shard has keys in slots that `topology` assigns to other shards.
   bool has_foreign_keys(const Topology& topology) const;
+  // Returns true if writes that are not applied yet may create such keys.
   bool may_get_foreign_keys(const Topology& topology) const;
   void write_topology();
   void write_first_topology();
   void connect_to_members();
   void ask_to_join();
+  // Logs a warning if the shard has had no leader for a long time.
   void watch_leader(MonoTime now);
+  // Stops the server if its data directory has been deleted. The only replica of a shard refuses writes
+  // instead.
   void watch_directory();
+  // Returns true if the shard's Raft membership lists this replica at its current address.
   bool is_member() const;
+  // Returns true if the log entry that adds this replica has arrived, but has not been applied yet.
   bool is_joining() const;
+  // Returns true if this replica is a member, its entry has been applied, and it knows its leader.
   bool has_joined() const;
   bool should_rejoin() const;
 
@@ -86,14 +96,19 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   bool has_identity_ = false;  // True once the replica's id is on disk.
   // True if this server was invited or started with --join, and has not joined yet.
   bool is_invited_ = false;
-  MonoTime next_check_at_{};  // When tick() next checks the members, or looks for a shard to join.
-  // Since when the shard has had no leader, or nullopt while it has one.
+  // When tick() next does its work. It returns immediately before this time.
+  MonoTime next_check_at_{};
+  // When the shard lost its leader, or nullopt if the shard has a leader.
   std::optional<MonoTime> leaderless_since_;
+  // True if the warning about the missing leader has been logged.
   bool is_leaderless_logged_ = false;
-  std::vector<std::unique_ptr<PeerLink>> join_links_;  // Used only while this server asks to join.
+  // The links on which this server asks the shard's replicas to add it. Empty once it has joined.
+  std::vector<std::unique_ptr<PeerLink>> join_links_;
   TopologyVersion version_being_written_;  // The version of the topology that is being written to the log.
-  // True if the topology in `version_being_written_` is not written after all, because it would delete keys.
+  // True if this shard refuses to join the cluster, because applying the cluster's topology would delete
+  // keys.
   bool refuses_topology_ = false;
+  // True if this replica was the leader at the last on_election(). Used to log each change once.
   bool was_leader_ = false;
   // The first topology of a cluster, while it is being written to the log.
   struct FirstTopology {
@@ -101,7 +116,9 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
     std::function<void(bool is_created)> done;
   };
   std::optional<FirstTopology> first_topology_;
+  // The callback of transfer_leadership(), or null if no transfer is in progress.
   std::function<void()> on_transferred_;
+  // When `on_transferred_` is called even if this replica is still the leader.
   MonoTime transfer_deadline_{};
   Guard guard_;
 };

@@ -19,6 +19,7 @@ class FollowedValues {
 
   // Starts collecting edits for a value that is being sent in its current state. Small values are ignored.
   void follow(const Entry& entry, Database database);
+  // Returns true if edits are being collected for the key's value.
   bool follows(const NamedKey& key) const { return values_.contains(key); }
   // Stops collecting edits for a value that was deleted, or that has to be sent again in full.
   void forget(const NamedKey& key);
@@ -35,10 +36,11 @@ class FollowedValues {
 
  private:
   const Store& store_;
-  std::size_t edit_bytes_ = 0;  // The size of all edits.
-  std::map<NamedKey, ValueEdits> values_;
-  std::set<NamedKey> edited_keys_;  // The values that may have edits.
-  NamedKey last_taken_key_;         // take() resumes after this key, so that no value is starved.
+  std::size_t edit_bytes_ = 0;             // The size of all edits.
+  std::map<NamedKey, ValueEdits> values_;  // The unsent edits of each tracked value.
+  // The keys in `values_` that may have unsent edits.
+  std::set<NamedKey> edited_keys_;
+  NamedKey last_taken_key_;  // take() resumes after this key, so that no value is starved.
 };
 
 }  // namespace ringhold

@@ -1,4 +1,5 @@
-// Limits that only the shard that hands over slots uses. The others are in common/base/limits.h.
+// The limits of slot migrations that only the sending shard uses. The limits that both shards use are in
+// common/base/limits.h.
 #pragma once
 
 #include <chrono>
@@ -8,11 +9,13 @@
 
 namespace ringhold::limits {
 
-// The maximum size of the recorded replies that may still be unsent when the slots are frozen for their
-// hand-over. It equals move_changed_bytes_max, the limit for keys.
+// A shard stores the replies to stamped writes for retries, and these replies move with their slots. The
+// shard freezes the slots for their hand-over only when at most this many bytes of replies are unsent. The
+// limit for keys, move_changed_bytes_max, has the same value.
 inline constinit Knob move_replies_bytes_max = kMiB;
-// A migration message carries one piece of keys for each interval of this length in the fastest round trip.
-// So even over a long distance, the copy reaches about 8 MB per second.
+// A migration sends larger messages over a slow round trip. Each message carries as many pieces of keys as
+// this interval fits into the fastest round trip. So even over a long distance, the migration reaches about 8
+// MB per second.
 inline constexpr auto kMovePieceTime = std::chrono::milliseconds(4);
 // The maximum number of pieces of keys in one migration message. That is 4 MB, which a shard stores in a few
 // milliseconds.
@@ -20,8 +23,9 @@ inline constexpr std::size_t kMoveStepPiecesMax = 128;
 // While a migration is catching up with clients, its messages grow until a round trip takes this much longer
 // than the fastest round trip. This is well within kFencePatience.
 inline constexpr auto kMoveStepTimeMax = std::chrono::milliseconds(200);
-// Writes are throttled (WriteBrake) if this many consecutive migration messages have carried all changes, and
-// clients have still made too many new changes for the slots to be frozen. No later message would do better.
+// A migration throttles writes (WriteBrake) if it cannot catch up with the clients. That is the case if this
+// many consecutive messages have each carried all changes, and the clients have still made too many new
+// changes each time for the slots to be frozen.
 inline constexpr int kMoveRoundsMax = 3;
 // The longest time for which a WriteBrake holds writes. This is far below the deadlines of clients.
 inline constexpr auto kMoveHoldTime = std::chrono::milliseconds(500);

@@ -24,8 +24,9 @@ std::string ReplyCopy::next(std::size_t bytes_max) {
   return std::string(out.view());
 }
 
-// The header of each stamp session is sent in its current state, because it covers records that were
-// acknowledged before the scan reached them.
+// The header of each stamp session is sent in its current state. The shard drops a record once the proxy has
+// confirmed its reply, possibly before the scan reaches that record. The header tells the receiver that such
+// a stamp has been used.
 bool ReplyCopy::continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size_t bytes_max) {
   const ReplyRecords::Sessions& sessions = records_.sessions();
   for (auto next = sessions.lower_bound(pass_->session); next != sessions.end(); ++next) {

@@ -19,8 +19,8 @@ namespace ringhold {
 
 class ReplyCopy {
  public:
-  // `records` must outlive this object. `target` is the receiver's level. A receiver below
-  // kLevelOfRepliesAhead accepts only a single piece.
+  // `records` must outlive this object. `target` is the level of the receiving shard. A shard below
+  // kLevelOfRepliesAhead must get all replies in a single piece.
   ReplyCopy(const ReplyRecords& records, const SlotSet& slots, ReleaseLevel target)
       : records_(records), slots_(slots), target_level_(target) {}
 
@@ -37,26 +37,28 @@ class ReplyCopy {
   bool is_done() const { return !pass_ && sent_change_ >= newest_change(); }
 
  private:
+  // The position of one scan over all recorded replies.
   struct Pass {
-    std::uint64_t last_change = 0;
+    std::uint64_t last_change = 0;  // The scan covers the changes up to this change number.
     std::uint64_t session = 0;  // The session id and sequence number of the stamp at which the scan resumes.
     std::uint64_t sequence = 0;
   };
 
+  // Returns the number of the last change to the records that has to be sent.
   std::uint64_t newest_change() const {
     return last_change_before_fence_.value_or(records_.committed_changes());
   }
-  // Adds records to `piece`, and their size to `bytes`. Returns false if the piece is full before the pass
-  // ends.
+  // Continues the current scan. Adds records to `piece`, and their size to `bytes`. Returns false if the
+  // piece is full before the scan has ended.
   bool continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size_t bytes_max);
   std::string_view reply_to_send(const ReplyRecords::Record& record) const;
 
   const ReplyRecords& records_;
   SlotSet slots_;
   ReleaseLevel target_level_;
-  // The number of the last change to the records that a completed scan has covered.
+  // ReplyRecords numbers its changes. All changes up to this number have been sent.
   std::uint64_t sent_change_ = 0;
-  std::optional<Pass> pass_;
+  std::optional<Pass> pass_;  // The scan in progress, or nullopt if there is none.
   // The number of the last change before the slots were frozen. Nullopt until then.
   std::optional<std::uint64_t> last_change_before_fence_;
 };

@@ -46,7 +46,8 @@ bool Shipment::target_accepts_early_replies() const {
   return target_level_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
 }
 
-// Replies soon expire or are acknowledged, so they are not sent until every key has been sent once.
+// The recorded replies are not sent until every key has been sent once. Most of them expire or are dropped
+// within a short time, so sending them earlier would be wasted.
 Shipment::Step Shipment::next(bool is_fenced) {
   Step step;
   last_step_bytes_ = 0;

@@ -26,12 +26,15 @@ class Shipment {
   // `target` is the level of the receiver's log.
   Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target);
 
+  // The contents of one message to the target shard.
   struct Step {
     std::vector<std::string> earlier;  // Encoded pieces of keys that precede `keys`. See Arrival.
     SlotCopy::Piece keys;
-    std::string replies;
-    std::string functions;
+    std::string replies;    // The encoded replies that the shard has recorded under stamps.
+    std::string functions;  // The encoded function libraries, or empty if this message has none.
+    // True if an earlier message has already carried the current function libraries.
     bool has_functions_ahead = false;
+    // True if this message completes the data of the migration.
     bool is_last = false;
     std::vector<ScriptText> scripts;
     // Fills `arrival` with views into this object.
@@ -43,7 +46,8 @@ class Shipment {
   // Called when the target has accepted the previous message. `took` is the time that this needed.
   void on_accepted(std::chrono::microseconds took);
   std::size_t last_step_bytes() const { return last_step_bytes_; }
-  // Returns how many consecutive messages have each carried everything that was left at the time.
+  // Returns how many messages in a row have each carried all the changes that were unsent at the time. A high
+  // number means that clients keep making too many new changes.
   int rounds() const { return rounds_; }
   // Returns true if the remainder is small enough to be sent while the slots are frozen, given the limits and
   // the measured transfer speed.
@@ -53,6 +57,7 @@ class Shipment {
   const SlotCopy& keys() const { return keys_; }
 
  private:
+  // Returns true if the target accepts recorded replies before the slots are frozen.
   bool target_accepts_early_replies() const;
   // Returns how many bytes of one kind of data may still be unsent when the slots are frozen for their
   // hand-over.
@@ -62,21 +67,23 @@ class Shipment {
   void take_keys(Step& step, std::size_t pieces);
   void take_functions(Step& step);
   void take_scripts(Step& step);
+  // Returns true if the unsent function libraries are too large to be sent while the slots are frozen.
   bool has_large_functions() const;
   std::vector<ScriptText> unsent_scripts() const;
+  // Returns true if the unsent scripts are too large to be sent while the slots are frozen.
   bool has_large_scripts() const;
 
   LocalShard& shard_;
   SlotSet slots_;
   ReleaseLevel target_level_;
-  SlotCopy keys_;
-  ReplyCopy replies_;
+  SlotCopy keys_;      // Produces the keys that are left to send.
+  ReplyCopy replies_;  // Produces the recorded replies that are left to send.
   std::optional<std::uint64_t> sent_functions_version_;  // The version of the functions that were sent.
   std::set<std::uint64_t> scripts_sent_;                 // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
   std::size_t last_step_bytes_ = 0;  // The estimated size of the last message.
-  int rounds_ = 0;
+  int rounds_ = 0;                   // See rounds().
 };
 
 }  // namespace ringhold

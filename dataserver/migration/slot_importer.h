@@ -24,15 +24,17 @@ class SlotImporter {
   void handle(const EditMessage& request, const Done& done);
 
  private:
-  // Samples of the difference between the sender's log time and this shard's, taken when messages arrived.
+  // Measures how far this shard's clock is ahead of the sending shard's clock. Each sample is taken when a
+  // message that opens the migration arrives.
   struct ClockSamples {
     MoveAttempt attempt;
-    int count = 0;
+    int count = 0;  // The number of samples so far.
     UnixMs smallest_difference = 0;
   };
 
   // Returns why the message cannot be accepted yet, or an empty string if it can.
   std::string why_not_ready(const Arrival& arrival);
+  // Returns true if enough of this shard's replicas are Raft voters for the shard to accept keys.
   bool has_voters_for(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
   // Returns how far this shard's log time is ahead of the sender's. Returns nullopt if more samples are
   // needed, because the difference may only be network delay.

@@ -33,7 +33,9 @@ class WriteBrake {
 
   LocalShard& shard_;
   std::function<std::size_t()> bytes_left_;
+  // Switches between holding writes and letting them through.
   std::unique_ptr<Timer> toggle_timer_;
+  // How long writes are let through between two holds.
   std::chrono::microseconds release_time_{};
   // The number of bytes that were left to send when writes were last released.
   std::optional<std::size_t> bytes_left_after_hold_;

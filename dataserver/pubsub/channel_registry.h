@@ -45,8 +45,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   void forget(HeldRequestHandler& handler) override;
 
   BufferMemory& memory() const { return world_.network.memory(); }
-  // Returns the time until which subscriptions may still be arriving after a change of leader or slots.
-  // Messages should be held back until then.
+  // After a change of leader or slots, the subscribers have to register at this server again. Returns the
+  // time by which they should have done so. Hold PUBLISH commands back until then, or subscribers would miss
+  // their messages.
   MonoTime settled_at() const { return settled_at_; }
   // Returns true if no subscription matches the channel, and none is about to be registered again after a
   // change of leader or slots.
@@ -54,11 +55,13 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // Delivers a message, and returns the number of clients that receive it.
   std::size_t send(const ChannelName& name, std::string_view text);
 
-  // Sends a message on a feed, that is, MONITOR output or a tracking broadcast. Congested links are skipped,
-  // and the result is then false. A skipped link's subscriptions to the prefix are ended soon afterwards, so
-  // that its clients know that they missed a message.
+  // Sends MONITOR output or a broadcast of client tracking to its subscribers. Returns false if a link was
+  // skipped because it is congested. If a link misses a tracking broadcast, its subscriptions to that prefix
+  // are ended, so that its clients learn of the gap.
   bool feed(const ChannelName& name, std::string_view text);
+  // Visits each key prefix for which some client wants the broadcasts of client tracking.
   void for_each_prefix(const std::function<void(const ChannelName&)>& visit) const;
+  // Returns true if somebody has subscribed to exactly this name.
   bool has(const ChannelName& name) const { return subscribers_by_name_.contains(name); }
 
   // Answers the PUBSUB subcommands.
@@ -75,25 +78,27 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   void on_leader_changed() override { on_ownership_changed(); }
   void on_ownership_changed() override;
 
-  // Called with whether any subscription may match a keyspace notification. KeyspaceNotifications sets this
-  // hook.
+  // Called when the first subscription that may match a keyspace notification is added, or the last one is
+  // removed. It may also be called in between. KeyspaceNotifications sets this hook.
   std::function<void(bool has_subscribers)> on_key_subscribers;
   // These two hooks report whether there are subscribers to tracking broadcasts and to MONITOR.
   std::function<void(bool has_subscribers)> on_prefix_subscribers;
   std::function<void(bool has_subscribers)> on_monitors;
 
  private:
-  // The subscriptions of one connection to one name.
+  // The subscriptions of one connection to one channel or pattern.
   struct LinkSubscriptions {
     HeldRequestHandler* handler;
-    std::set<std::uint64_t> requests;
+    std::set<std::uint64_t> requests;  // The request id of each subscription.
   };
+  // All subscriptions to one channel or pattern.
   struct Subscribers {
     std::vector<LinkSubscriptions> links;  // In order of arrival.
     std::unique_ptr<Glob> pattern;         // Null unless the name is a pattern.
-    bool is_everywhere = false;
-    bool matches_key_events = false;
+    bool is_everywhere = false;            // True if the name is registered at every shard.
+    bool matches_key_events = false;       // True if the name may match a keyspace notification channel.
   };
+  // Identifies one subscription by its connection and its request id.
   using Request = std::pair<HeldRequestHandler*, std::uint64_t>;
 
   std::size_t count_receivers(const SentMessage& message, Database database) const override;
@@ -101,25 +106,34 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   void for_each_match(const ChannelName& name, Visit&& visit) const;
   std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;
   void remove(std::map<Request, ChannelName>::iterator request);
+  // Returns true if this server counts and lists the channel in its replies to PUBSUB.
   bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;
   std::size_t count(const ChannelName& name) const;
   std::size_t count_at_proxies(const ChannelName& name) const;
   void list(ChannelKind kind, Database home, std::span<const std::string_view> pattern,
             ReplyWriter& reply) const;
+  // Sends back the subscriptions that this server no longer serves, so that they are registered at the right
+  // server.
   void return_unserved_subscriptions();
+  // Calls `on_prefix_subscribers` or `on_monitors`, if `kind` is one of those two kinds.
   void report_subscribers(ChannelKind kind) const;
 
   World world_;
   LocalShard& shard_;
   std::map<ChannelName, Subscribers> subscribers_by_name_;
-  std::size_t key_event_name_count_ =
-      0;  // The number of names that may match a keyspace notification channel.
+  // The number of names that may match a keyspace notification channel.
+  std::size_t key_event_name_count_ = 0;
+  // The channel or pattern of each subscription.
   std::map<Request, ChannelName> requests_;
   // The number of directly connected clients that subscribe to each name.
   std::map<ChannelName, std::size_t> direct_subscribers_;
+  // See settled_at().
   MonoTime settled_at_{};
+  // True if this server was the leader at the last call of return_unserved_subscriptions().
   bool has_led_ = false;
+  // The topology version at which this shard's slots last changed, as of that call.
   TopologyVersion served_since_version_;
+  // True if a call of return_unserved_subscriptions() is scheduled.
   bool is_check_scheduled_ = false;
   Guard guard_;
 };

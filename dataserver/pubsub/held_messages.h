@@ -1,6 +1,7 @@
-// HeldMessages delays the PUBLISH commands of one link until the subscribers have found this server
-// (ChannelRegistry::settled_at). The commands are released in order. If they were sent back to be retried
-// instead, a later command could overtake an earlier one.
+// HeldMessages delays the PUBLISH commands of one link after a change of leader or slots, until the
+// subscribers have had time to register at this server (ChannelRegistry::settled_at). It releases the
+// commands in order. Sending them back for a retry would not work, because a later command could then
+// overtake an earlier one.
 #pragma once
 
 #include <deque>
@@ -15,9 +16,9 @@ namespace ringhold {
 class HeldMessages {
  public:
   struct HeldMessage {
-    std::uint64_t handle;
+    std::uint64_t handle;  // Identifies the PUBLISH command in the call of `release`.
     std::size_t bytes;
-    MonoTime until;
+    MonoTime until;  // When the command is to be released.
   };
 
   HeldMessages(const World& world, std::function<void(std::uint64_t handle)> release)
@@ -51,10 +52,13 @@ class HeldMessages {
   }
 
   World world_;
+  // Executes a PUBLISH command that has been held.
   std::function<void(std::uint64_t handle)> release_;
   std::unique_ptr<Timer> release_timer_ = world_.scheduler.make_timer([this] { release_due(); });
   std::deque<HeldMessage> messages_;
+  // The total size of `messages_`.
   std::size_t held_bytes_ = 0;
+  // True if expire() has been called, so that all commands are released regardless of their time.
   bool is_expired_ = false;
 };
 

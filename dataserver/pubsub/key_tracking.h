@@ -35,9 +35,10 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   void on_ownership_changed() override;
 
  private:
+  // The invalidations that are waiting to be sent on one link.
   struct Outbox {
-    ByteBuffer keys;
-    bool invalidates_all = false;
+    ByteBuffer keys;               // The encoded invalidations of single keys.
+    bool invalidates_all = false;  // True if the link's clients must drop their whole cache.
   };
 
   void before_change(const HashedKey& key) override;
@@ -46,29 +47,36 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   void on_event(KeyEvent event, const HashedKey& /*key*/) override {
     is_expiry_or_eviction_ = is_expiry(event) || event == KeyEvent::kEvicted;
   }
+  // Queues an invalidation of the entry's key for each link that has read the key.
   void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
   void record_for_broadcast(const HashedKey& key, std::uint64_t writer);
   void update_store_observer();
   void send_soon();
+  // Sends all queued invalidations.
   void send();
+  // Sends the changed keys to the clients that have subscribed to their prefixes.
   void broadcast();
 
   Scheduler& scheduler_;
   LocalShard& shard_;
   ChannelRegistry& channels_;
   Send send_;
+  // Records which links have read which keys.
   TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
   std::map<std::uint64_t, Outbox> outboxes_;  // Keyed by link.
   std::bitset<kAllSlots> flushed_slots_;      // The slots that were flushed in the current event-loop turn.
-  // The databases (as in ChannelName::home) whose broadcast subscribers must be told of a flush.
+  // The databases that have been flushed, as in ChannelName::home. Their subscribers to prefixes must drop
+  // their whole cache.
   DatabaseSet flushed_homes_;
   // The keys that have changed in the current event-loop turn, each with the id of the client that wrote it.
   // Used for broadcasts.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_keys_;
-  std::size_t changed_bytes_ = 0;
+  std::size_t changed_bytes_ = 0;     // The memory that `changed_keys_` uses.
   const std::size_t feed_bytes_max_;  // The size limit of `changed_keys_`, and of each outbox.
   std::uint64_t term_ = 0;            // The Raft term in which the keys in `table_` were read.
+  // True if some client has subscribed to the changes of a key prefix.
   bool has_prefixes_ = false;
+  // True if this object is registered as an observer of the store.
   bool is_observing_ = false;
   bool is_expiry_or_eviction_ = false;  // True if the next change is not a client's write.
   bool is_send_scheduled_ = false;

@@ -29,7 +29,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
  private:
   struct Event {
     std::string_view name;
-    KeyEventClass which;
+    KeyEventClass which;  // The class of the event, as in notify-keyspace-events.
     TenantId tenant;
     NamedKey key;
   };
@@ -44,25 +44,28 @@ class KeyspaceNotifications final : private KeyEventQueue {
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
   bool is_enabled(KeyEventClass which) const;
+  // Removes and returns the events whose writes are committed.
   std::vector<Event> take_committed();
   void publish();
 
   LocalShard& shard_;
   ChannelRegistry& channels_;
+  // The events that have not been published yet, oldest first.
   std::vector<Event> events_;
   std::size_t event_bytes_ = 0;  // The memory that `events_` uses, in bytes.
   // The number of events that were dropped because of MemoryLimits::key_events_bytes_max, and have not been
   // reported in a warning yet.
   std::uint64_t dropped_count_ = 0;
-  // The batch of writes that had been executed but not yet committed at the last event. See
-  // LocalShard::batch_ahead().
+  // Identifies the batch of writes that was executed but not yet committed when the last event was added.
+  // This is 0 if there was no such batch. See LocalShard::batch_ahead().
   std::uint64_t uncommitted_batch_ = 0;
   // The number of events at the front of `events_` that precede the uncommitted batch.
   std::size_t committed_count_ = 0;
   std::unique_ptr<Timer> publish_timer_;
-  // True if the next key to be created has just been removed in order to be overwritten.
+  // True if a key has just been removed in order to be overwritten. The following creation of that key then
+  // publishes no `new` event.
   bool is_overwriting_ = false;
-  std::string classes_ = "AKE";
+  std::string classes_ = "AKE";  // The value of notify-keyspace-events.
 };
 
 }  // namespace ringhold

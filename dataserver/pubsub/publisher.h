@@ -32,32 +32,36 @@ class Publisher final : public ShardObserver, private ReplySink {
   bool must_hold(std::string_view reply) const {
     return !unanswered_messages_.empty() && is_worth_holding(reply);
   }
-  // Calls `send` in a later callback, when all messages so far have been delivered or have taken too long.
+  // Delays the reply of a transaction or script. Calls `send` in a later callback, when all Pub/Sub messages
+  // so far have been delivered or have taken too long.
   void hold(std::string_view reply, SendReply send);
 
  private:
   struct HeldReply {
-    std::uint64_t last_message = 0;
-    MonoTime until{};
+    std::uint64_t last_message = 0;  // The number of the last Pub/Sub message that the reply waits for.
+    MonoTime until{};                // The reply is sent at this time at the latest.
     std::string reply;
     SendReply send;
   };
 
+  // Returns true if the command has published messages, and they are likely to be delivered soon.
   bool is_worth_holding(std::string_view reply) const;
+  // Sends the held replies whose Pub/Sub messages have been delivered or have taken too long.
   void release_replies();
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 
   World world_;
   Forwarder& forwarder_;
   std::chrono::milliseconds hold_time_max_;
-  // When each unanswered message was sent, keyed by its number.
+  // For each Pub/Sub message that its shard has not confirmed yet, when it was sent. Keyed by message number.
   std::map<std::uint64_t, MonoTime> unanswered_messages_;
-  std::uint64_t last_message_ = 0;
+  std::uint64_t last_message_ = 0;  // The number of the last Pub/Sub message that was sent.
   std::deque<HeldReply> held_replies_;
-  std::size_t held_bytes_ = 0;
+  std::size_t held_bytes_ = 0;  // The memory that `held_replies_` uses.
   bool is_release_scheduled_ = false;
   std::unique_ptr<Timer> hold_timer_;
-  std::unique_ptr<ClientPipeline> pipeline_;  // Created for the first message.
+  // Sends the Pub/Sub messages to the shards of their channels. Created for the first message.
+  std::unique_ptr<ClientPipeline> pipeline_;
   Guard guard_;
 };
 

@@ -20,11 +20,13 @@ struct ClockOffset {
 
 // A shard's answer to a LOCK request, together with what the coordinator has derived from that answer.
 struct LockGrant : StepAnswer {
-  ClockOffset clock;
+  ClockOffset clock;  // The offset of the shard's clock.
   // True if the answer came without the copies of the keys, which still have to be fetched. In that case
   // `copy_sizes` lists every key.
   bool lacks_copies = false;
-  std::uint64_t freed_bytes = 0;  // See CopyPlan::Share.
+  // The number of bytes that the shard will free because the transaction replaces its keys. See
+  // CopyPlan::Share.
+  std::uint64_t freed_bytes = 0;
   // The delay between this shard's lock and the time at which the transaction runs. Set by set_common_time().
   std::uint64_t runs_after_ms = 0;
 
@@ -35,10 +37,12 @@ struct LockGrant : StepAnswer {
 // The LOCK answers of the shards that one transaction uses, in the order of TransactionPlan::shares.
 using LockGrants = std::span<const LockGrant* const>;
 
+// When the coordinator sent a LOCK request, and when it received the answer.
 struct RoundTrip {
   MonoTime sent_at{};
   MonoTime answered_at{};
 };
+// Estimates the offset of a shard's clock from the shard's answer to a LOCK request.
 ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip);
 
 // Returns the amount to add to an expiry time of shard `from`, so that the key expires no earlier on shard

@@ -30,12 +30,14 @@ class Coordinator final : public ShardObserver {
   // Call this every limits::kHousekeepingInterval.
   void tick();
   void report_waits(WaitReport& waits) const;
+  // Returns the largest key that a transaction has recently copied from this shard, if that key is large.
   CopiedKey large_copy() const { return participant_.large_copy(); }
 
   void on_leader_changed() override { tick_soon(); }
   void on_ownership_changed() override { tick_soon(); }
 
  private:
+  // The session id and the sequence number of a stamp.
   using StampKey = std::pair<std::uint64_t, std::uint64_t>;
 
   bool is_idle() const;
@@ -43,6 +45,7 @@ class Coordinator final : public ShardObserver {
 
   World world_;
   LocalShard& shard_;
+  // The ids of the two-phase commits that this server coordinates and that may still commit.
   std::set<Id128> running_attempts_;
   StepLog log_;
   ShardWatch watch_;
@@ -50,8 +53,10 @@ class Coordinator final : public ShardObserver {
   StepSender steps_;
   Completions completions_;
   LockRecovery recovery_;
+  // The references and limits that all transactions of this coordinator share.
   TransactionHome home_;
   TransactionQueue queue_{home_};
+  // The transactions that have not been committed or refused yet, keyed by a running number.
   std::map<std::uint64_t, TransactionPtr> open_transactions_;
   std::map<StampKey, OpenTransaction*> transactions_by_stamp_;
   std::uint64_t next_id_ = 0;

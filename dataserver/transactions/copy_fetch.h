@@ -19,9 +19,12 @@ class CopyFetch {
  public:
   // Exactly one hook is called, in a later callback. The hook may destroy the fetch.
   struct Hooks {
+    // Called when all copies are in the store.
     std::function<void(std::vector<LockGrant> grants)> loaded;
+    // Called if a request to a shard has failed. `share` is the shard's index in GroupPlan::shares.
     std::function<void(std::size_t share, const StepAnswer& answer)> failed;
-    std::function<void(std::string_view error)> refused;  // `error` is the reply for the clients.
+    // Called if the transactions must be refused. `error` is the reply for their clients.
+    std::function<void(std::string_view error)> refused;
   };
 
   // All references must outlive this object.
@@ -32,13 +35,16 @@ class CopyFetch {
   void begin(const Id128& attempt, std::vector<LockGrant> grants, CopyPlan copies);
 
  private:
+  // The pages of copies that one shard has sent.
   struct Pages {
-    std::deque<std::string> packed;
-    std::size_t bytes = 0;
+    std::deque<std::string> packed;  // The pages that have not been unpacked yet.
+    std::size_t bytes = 0;           // The total size of all pages so far.
   };
 
   void request_page(std::size_t share, const CopyStep& step);
   void on_page(std::size_t share, StepAnswer answer);
+  // Returns an error if the value that a RENAME or COPY fetches is already too large to be written to its
+  // target.
   Result<void> check_transfer() const;
   void unpack_for_time_slice();
   Result<void> unpack_next_piece(std::size_t share);
@@ -47,12 +53,16 @@ class CopyFetch {
   const GroupPlan& plan_;
   Store& store_;
   Hooks hooks_;
+  // The id under which the shards hold the locks.
   Id128 attempt_;
+  // Each shard's answer to its LOCK.
   std::vector<LockGrant> grants_;
+  // Set for a single RENAME or COPY. It names the shards of the source and the target.
   std::optional<CopyPlan::Transfer> transfer_;
   std::vector<Pages> pages_;           // The pages received from each shard.
   std::size_t unfinished_shards_ = 0;  // The number of shards that have more pages to send.
   std::size_t page_offset_ = 0;        // The read position in the first remaining page.
+  // The value that is being unpacked, if the value was split into several pieces.
   BackupRecord partial_value_;
   Guard guard_;
 };

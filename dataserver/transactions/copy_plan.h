@@ -7,12 +7,17 @@
 
 namespace ringhold {
 
+// The keys that the coordinator still has to fetch from the shards that it has locked.
 struct CopyPlan {
+  // The keys to fetch from one shard.
   struct Share {
+    // The keys whose values are fetched in full.
     std::vector<std::string> keys;
-    // Keys whose values no command reads, so the shard sends only a one-element placeholder of the same type.
+    // The keys whose values no command reads. For each of them, the shard sends only a placeholder of the
+    // same type with one element.
     std::vector<std::string> replaced;
-    // The size of the `replaced` keys, if any write to this shard is certain to delete them.
+    // The number of bytes that the shard frees when the `replaced` keys are overwritten. This is 0 unless the
+    // transaction is a single command.
     std::uint64_t freed_bytes = 0;
   };
   // Describes a command that writes everything it fetches from one shard to another shard, as RENAME does.
@@ -22,18 +27,21 @@ struct CopyPlan {
     std::size_t to = 0;
   };
 
-  std::vector<Share> shares;
-  std::uint64_t bytes = 0;  // The size of all copies, including those that came with the LOCK answers.
-  std::string largest_key;  // Empty if no shard has reported sizes.
+  std::vector<Share> shares;  // One entry for each shard, in the order of GroupPlan::shares.
+  std::uint64_t bytes = 0;    // The size of all copies, including those that came with the LOCK answers.
+  // The name of the largest key to fetch. Empty if no shard has reported sizes.
+  std::string largest_key;
+  // The index in `shares` of the shard that has `largest_key`.
   std::size_t share_of_largest = 0;
+  // Set if the transaction is a single RENAME or COPY that is certain to write its target.
   std::optional<Transfer> transfer;
 };
 
-// If the command has a key whose value it may replace but never reads, returns the index of that key in
-// `command.keys`.
+// Returns the index in `command.keys` of a key that the command may overwrite but never reads, such as the
+// target of a RENAME. Returns nullopt if the command has no such key.
 std::optional<std::size_t> replaced_key_of(const TransactionPlan::Command& command);
 
-// `grants` holds each shard's LOCK answer, in the order of `plan.shares`.
+// Decides which keys to fetch. `grants` holds each shard's LOCK answer, in the order of `plan.shares`.
 CopyPlan plan_fetch(const GroupPlan& plan, std::span<const LockGrant> grants);
 
 }  // namespace ringhold

@@ -1,10 +1,11 @@
 // CopyRun executes those commands of a transaction that cannot run on a single shard. They run on the
-// coordinator, on copies of their keys. CopyRun records the writes that the owners of the keys have to apply.
+// coordinating shard, on copies of their keys. CopyRun records the writes, so that the shards which own the
+// keys can apply them.
 //
-// A single-key command runs at the transaction's time according to its owner's clock, so the owner gets the
-// same result by executing the command again. For multi-key commands and commands that pick at random, the
-// owners receive the new values instead. The expiry times of a copy are in its owner's clock, except while a
-// multi-key command is running.
+// A command on a single key runs at the time of the transaction, by the clock of the shard that owns the key.
+// That shard later executes the same command, and gets the same result. If a command uses several keys or
+// picks at random, the shards may receive the new values instead. The expiry times of a copy follow the clock
+// of its shard. They are shifted to a common clock only while a command on several keys is running.
 #pragma once
 
 #include <map>
@@ -21,8 +22,8 @@ namespace ringhold {
 
 // The writes that the coordinator has made to its copies of one shard's keys.
 struct ShareWrites {
-  TransactionPartWriter writer;
-  ShareNeeds needs;
+  TransactionPartWriter writer;  // Encodes the writes for the shard.
+  ShareNeeds needs;              // The level and the memory that the writes require.
   std::int64_t growth = 0;       // The number of bytes by which the copies have grown so far.
   std::int64_t peak_growth = 0;  // The highest value of `growth` between two commands.
 
@@ -31,6 +32,7 @@ struct ShareWrites {
 
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
+  // The objects that the commands need in order to run.
   struct Environment {
     Store& scratch;  // The store that holds the copies. The commands write to this store.
     Rng& rng;
@@ -58,11 +60,12 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   }
 
  private:
+  // A keyspace notification that the running command has raised.
   struct Event {
     // The event that the store raised, or kNone if a command raised the event by `name`.
     KeyEvent store_event = KeyEvent::kNone;
     std::string_view name;
-    KeyEventClass which = KeyEventClass::kGeneric;
+    KeyEventClass which = KeyEventClass::kGeneric;  // The class of the event, as in notify-keyspace-events.
     std::string key;
   };
 
@@ -72,12 +75,20 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
 
   // Sets the command's time, level and limits to values that are valid on all shards of its keys.
   ClockShifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
+  // Adds each key's clock difference, multiplied by `sign`, to the expiry times of that key.
   void shift_times(const ClockShifts& shifts, std::int64_t sign);
+  // Adds the size changes of the keys that the last command has written to the growth of their shards.
   void measure_changes();
+  // Records the writes of a command that cannot be sent to a shard unchanged: as single-key commands, or as
+  // values.
   void record_command(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
+  // Records the new values of the keys that the last command has changed, and its keyspace notifications.
   void record_values(const CommandRow& row, CommandArguments args);
+  // Fails the transaction if its writes exceed a size limit or the memory limit.
   void check_bounds(std::string_view reply);
+  // Returns the LOCK answer of the shard that owns the key.
   const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
+  // Returns the writes so far for the shard that owns the key.
   ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
 
   // These overrides observe the command that is running.
@@ -93,15 +104,25 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   Environment environment_;
   Store& store_;
   const TransactionPlan& plan_;
+  // Each shard's answer to its LOCK.
   LockGrants grants_;
+  // For each shard, the writes that the commands have made to the copies of its keys.
   std::span<ShareWrites> writes_;
+  // The names of all copied keys.
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs latest_run_time_ = 0;        // The latest of the shards' run times.
+  // The time at which the transaction runs, by the clock of the shard that is furthest ahead.
+  UnixMs latest_run_time_ = 0;
   std::uint64_t memory_ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
+  // The first error that aborts the transaction, or an empty string.
   std::string error_;
+  // True while a command is executing. Changes of the store are recorded only then.
   bool is_in_handler_ = false;
-  std::map<std::string, std::size_t> previous_sizes_;  // The changed keys, each with its previous size.
+  // The keys that the current command has changed, each with its size before the command.
+  std::map<std::string, std::size_t> previous_sizes_;
+  // The keyspace notifications of the current command.
   std::vector<Event> events_;
+  // True if the current command has drawn a random number, so that executing it again could give another
+  // result.
   bool has_used_rng_ = false;
 };
 

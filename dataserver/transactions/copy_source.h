@@ -21,12 +21,14 @@ class CopySource {
  public:
   CopySource(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
 
+  // Answers a COPY request with the page of keys that it asks for.
   void copy(CopyStep step, StepAnswered answered);
-  // Drops the state of copies whose locks have ended.
+  // Drops the state of each copy whose lock has been released.
   void drop_ended();
   bool empty() const { return open_copies_.empty(); }
 
  private:
+  // The progress of copying the keys of one lock.
   struct OpenCopy {
     CopyStep request;  // The first request, minus the keys whose packing has started.
     KeyPacker packer;
@@ -36,9 +38,11 @@ class CopySource {
     bool has_more() const { return !request.keys.empty() || !request.replaced.empty() || !packer.empty(); }
   };
 
+  // Returns the lock that the request names, or null if this leader does not hold that lock.
   const SlotLock* lock_of(const CopyStep& step) const;
   StepAnswer answer_to(const CopyStep& step);
   std::string pack_page(OpenCopy& open, UnixMs lock_time);
+  // Removes the last name from `keys`, and returns that key's entry. Returns null if the key does not exist.
   const Entry* take_key(std::vector<std::string>& keys, UnixMs lock_time);
 
   Clock& clock_;

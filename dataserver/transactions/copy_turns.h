@@ -13,6 +13,7 @@ namespace ringhold {
 
 class CopyTurns {
  public:
+  // The deleter of a Turn. It returns the permission to its CopyTurns.
   struct ReleasePermit {
     void operator()(CopyTurns* turns) const { turns->release_permit(); }
   };
@@ -50,6 +51,7 @@ class CopyTurns {
 
   Scheduler& scheduler_;
   std::size_t free_permits_;
+  // The callbacks that wait for a permission, oldest first.
   std::deque<std::function<void(Turn)>> waiting_;
   Guard guard_;
 };

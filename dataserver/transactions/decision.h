@@ -10,13 +10,16 @@
 namespace ringhold {
 
 struct TransactionDecision {
+  // The template that combines the shards' replies into the client's reply. See reply_shape.h.
   std::string reply_shape;
   // For each shard, the encoded commands that it has to execute. See transaction_part.h.
   std::vector<std::string> work;
   std::vector<ShareNeeds> needs;  // For each shard, the level and memory that those commands require.
+  // The Pub/Sub messages that the transaction publishes once it has been executed.
   std::vector<SentMessage> messages;
 
   std::size_t bytes() const;
+  // Returns true if any shard has commands to execute.
   bool has_work() const;
 };
 
@@ -28,14 +31,16 @@ inline std::size_t outcome_bytes_max() {
 std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);
 
-// Checks that a shard will be able to execute its commands. This is done before the commit, because a shard
-// cannot refuse them afterwards. On failure, the error's message is the reply for the client.
+// Checks that a shard will be able to execute its commands of a transaction. The check comes before the
+// commit, because a shard cannot refuse the commands afterwards. `work_bytes` is the encoded size of the
+// commands. On failure, the error's message is the reply for the client.
 Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
                         const StepAnswer& grant);
 
-// Decides what each shard has to execute. `probe_replies` are the replies to the reads of
-// ElementMove::probes(). `running` points to the CopyRun while that is executing, so that the caller can stop
-// a paused script. On failure, nothing must be written, and the error's message is the reply for the client.
+// Decides what each shard has to execute. `probe_replies` are the replies to the reads that
+// ElementMove::probes() returns. While commands run on copies of keys, this function points `running` to
+// their CopyRun, so that the caller can stop a paused script. On failure, the caller must write nothing, and
+// the error's message is the reply for the client.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
                                                RespVersion resp, const CopyRun::Environment& environment,

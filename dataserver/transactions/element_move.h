@@ -11,10 +11,14 @@
 
 namespace ringhold {
 
+// The maximum number of reads that one LMOVE or SMOVE sends with its LOCK requests.
 inline constexpr std::size_t kProbesOfMoveMax = 3;
 
+// An LMOVE, SMOVE or similar command that moves one element from one key to another.
 struct ElementMove {
+  // Where the element is taken from: an end of a list, or a set.
   enum class From : std::uint8_t { kFront, kBack, kSet };
+  // A read command that a shard answers together with a LOCK request.
   struct Probe {
     std::string_view key;
     std::string encoded;  // The read command, encoded by encode_arguments().
@@ -25,9 +29,9 @@ struct ElementMove {
   std::string_view target;
   std::string_view element;  // The member to move. Used only for sets.
 
-  // Returns one read of the source, one read of the target and, for a set, a membership test of the element.
-  // `taken` is the number of elements that earlier transactions under the same lock pop from the same end of
-  // the list.
+  // Returns the reads that determine the result of the move: one read of the source, one read of the target
+  // and, for a set, a membership test of the element. Earlier transactions under the same lock may pop from
+  // the same end of the list. `taken` is the number of elements that they pop.
   std::vector<Probe> probes(std::size_t taken) const;
 };
 

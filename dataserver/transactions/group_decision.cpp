@@ -238,7 +238,7 @@ std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
 }
 
 CommitStep GroupDecision::take_commit() {
-  std::vector<std::size_t> locked;  // The indexes of the shards that have commands to execute.
+  std::vector<std::size_t> locked;  // The indexes of the shards that have granted their lock.
   for (std::size_t share = 0; share < grants_.size(); ++share) {
     if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
   }

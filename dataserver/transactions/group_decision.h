@@ -1,6 +1,7 @@
 // GroupDecision decides what the shards have to execute for a group of transactions that share their locks.
-// It handles the transactions, called members, one after the other, on a shared set of key copies, and adds
-// up what they require of each shard. The first participating member is decided as if it were alone.
+// The transactions are called members. It handles the members one after the other, on a shared set of key
+// copies, and adds up what they require of each shard. The limits of the group do not apply to the first
+// member, so that member is never deferred because of its size.
 #pragma once
 
 #include "dataserver/replica/transaction_limits.h"
@@ -12,14 +13,15 @@ namespace ringhold {
 
 class GroupDecision {
  public:
+  // The result of the decision for one transaction.
   enum class Fate : std::uint8_t {
     // The transaction must wait for the next group, because it conflicts with earlier ones or would exceed a
     // size limit.
     kDeferred,
-    kAbsent,
-    kAccepted,
-    kRefused,
-    kTooSlow,
+    kAbsent,    // The transaction takes no part. See leave_out().
+    kAccepted,  // The transaction will be committed.
+    kRefused,   // The transaction gets an error, and writes nothing.
+    kTooSlow,   // The transaction's script ran too long, and has to try again alone.
   };
   struct Member {
     Fate fate = Fate::kDeferred;
@@ -32,19 +34,24 @@ class GroupDecision {
   GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants,
                 std::size_t bytes_max = limits::group_bytes_max);
 
+  // Excludes a transaction from the decision.
   void leave_out(std::size_t member) { members_[member].fate = Fate::kAbsent; }
-  // Before the call, the scratch store must contain nothing but the fetched copies. If the store is used, it
-  // is empty afterwards. A script may pause during this call.
+  // Decides the fate of each transaction. Before the call, `environment.scratch` must contain nothing but the
+  // fetched copies. If any command runs on that store, the store is empty afterwards. A script may pause
+  // during this call.
   void decide(const CopyRun::Environment& environment, const Clock& clock);
 
   // --- while a script is paused ---
+  // Returns the index of the transaction whose script is paused.
   std::size_t running_member() const { return running_member_; }
   // Discards the writes of the transaction whose script is paused. The caller has to stop the script.
   void stop_running_member(Fate fate, std::string_view error);
 
   // --- after decide() ---
   Member& member(std::size_t position) { return members_[position]; }
+  // Returns the indexes of the transactions that will be committed.
   const std::vector<std::size_t>& accepted() const { return accepted_; }
+  // Returns the total size of the commands, replies and Pub/Sub messages of the accepted transactions.
   std::size_t bytes() const { return bytes_; }
   // Returns the number of bytes that must still be reserved on a shard, or 0 if the lock came with enough
   // memory.
@@ -56,22 +63,27 @@ class GroupDecision {
  private:
   // What the accepted transactions together require of one shard.
   struct ShardTotals {
-    std::size_t work_bytes = 0;
-    std::uint64_t growth_bytes = 0;
-    std::uint64_t reply_bytes = 0;  // The estimated total size of the replies.
+    std::size_t work_bytes = 0;      // The encoded size of the commands that the shard has to execute.
+    std::uint64_t growth_bytes = 0;  // The amount of memory that those commands may add.
+    std::uint64_t reply_bytes = 0;   // The estimated total size of the replies.
   };
 
+  // Returns true if the accepted transactions have reached the size limit, so that all others are deferred.
   bool is_full() const;
   // Returns, for each transaction, whether a watched key expires between its shard's lock and the time at
   // which the transactions run.
   std::vector<bool> find_expired_watches() const;
+  // Accepts a transaction without any writes and with the reply nil, because a watched key has expired.
   void accept_with_nil(std::size_t member);
   // Returns false if no more transactions may run on the key copies. The first call loads the copies.
   bool may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock);
   void drop_copies(Store& scratch);
   void decide_member(std::size_t member, const CopyRun::Environment& environment);
-  // These two functions return nullopt if the transaction has to be committed later, under new locks.
+  // Returns the replies to the reads that an LMOVE or SMOVE has sent with its LOCK requests. Returns nullopt
+  // if the transaction has to be committed later, under new locks.
   std::optional<std::vector<std::string_view>> find_probe_replies(std::size_t member) const;
+  // Estimates the size of the transaction's reply from each of its shards. Returns nullopt if a shard has no
+  // room for that reply, so that the transaction has to be committed later.
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;
   bool fits_in_group(std::size_t member, const TransactionDecision& decision) const;
   void accept_member(std::size_t member, TransactionDecision decision,
@@ -79,24 +91,31 @@ class GroupDecision {
   // Adds the transaction's writes to the key sizes in the LOCK answers, because the replies of later
   // transactions may contain those keys.
   void grow_measured_keys(std::size_t member, const TransactionDecision& decision);
+  // Removes and returns the commands of all accepted transactions for one shard.
   TransactionOutcome::Part take_part(std::size_t share);
 
   // Shared with the GroupAttempt, which may be destroyed before this object.
   std::shared_ptr<const GroupPlan> plan_;
+  // Each shard's answer to its LOCK.
   std::vector<LockGrant> grants_;
   std::vector<Member> members_;
   std::vector<ShardTotals> shard_totals_;
-  std::vector<std::size_t> accepted_;
-  std::size_t bytes_max_;
-  std::size_t bytes_ = 0;
+  std::vector<std::size_t> accepted_;  // See accepted().
+  std::size_t bytes_max_;              // The limit for `bytes_`, and for the growth of each shard.
+  std::size_t bytes_ = 0;              // See bytes().
+  // The keys that the accepted transactions write.
   GroupWrites writes_;
-  // The index of the last transaction that has to be checked against `writes_`.
+  // The index of the last transaction that uses copies, reads of elements or WATCH. The writes of later
+  // transactions cannot cause a conflict, so they are not added to `writes_`.
   std::size_t last_dependent_member_ = 0;
   // The time after which no further transaction may start to run on key copies. Nullopt until the copies are
   // loaded.
   std::optional<MonoTime> copy_run_deadline_;
+  // The reply for the clients if the copies could not be unpacked, or an empty string.
   std::string load_error_;
+  // The CopyRun that is executing commands, or null.
   KeyCopies* running_copies_ = nullptr;
+  // The index of the transaction that is being decided.
   std::size_t running_member_ = 0;
 };
 

@@ -12,7 +12,7 @@ namespace ringhold {
 // A plan together with the bytes that its views point into. It is shared, because a paused script may outlive
 // the sender of the command.
 struct PlannedCommand {
-  std::shared_ptr<const std::string> bytes;
+  std::shared_ptr<const std::string> bytes;  // The encoded arguments of the ATOMIC command.
   std::vector<std::string_view> args;
   RespVersion resp = RespVersion::k2;
   TransactionPlan plan;
@@ -38,13 +38,14 @@ class DistinctStrings {
   std::map<std::string, std::size_t, std::less<>> positions_;
 };
 
+// What several transactions that share their locks need from each shard.
 struct GroupPlan {
   // What the transactions together need from one shard.
   struct Share {
     Id128 shard;
-    std::vector<std::size_t> members;  // The indexes of the transactions that use this shard.
-    std::vector<Slot> slots;           // In ascending order.
-    bool only_reads = true;
+    std::vector<std::size_t> members;   // The indexes of the transactions that use this shard.
+    std::vector<Slot> slots;            // In ascending order.
+    bool only_reads = true;             // True if all of these transactions are read-only.
     std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
     std::vector<std::size_t> watchers;  // For each watched key, the index of the transaction that watches it.
     // The keys that are copied to the coordinator.
@@ -60,11 +61,13 @@ struct GroupPlan {
     std::size_t position = 0;  // An index into `measured`.
     std::size_t elements = 0;  // How many elements may be returned. 0 means possibly all.
   };
+  // One transaction of the group.
   struct Member {
     PlannedCommandPtr command;
     // For each shard of the transaction's own plan, its index in GroupPlan::shares.
     std::vector<std::size_t> shares;
-    std::vector<ReturnedKey> returned;  // Left empty if the plan has only one transaction.
+    // The keys whose contents may appear in the reply. Left empty if the group has only one transaction.
+    std::vector<ReturnedKey> returned;
   };
 
   std::vector<Member> members;  // In the order of execution.
@@ -73,12 +76,14 @@ struct GroupPlan {
   const TransactionPlan& plan_of(std::size_t member) const { return members[member].command->plan; }
   // Returns what the given transaction needs from `shard`. Precondition: the transaction uses that shard.
   const TransactionPlan::Share& share_of(std::size_t member, const Id128& shard) const;
+  // Returns the number of shards from which keys are copied to the coordinator.
   std::size_t shares_with_copies() const;
-  // Returns true if the coordinator has to run any command itself.
+  // Returns true if the coordinator has to run any command itself, on copies of the command's keys.
   bool runs_at_home() const;
 };
 
-// Precondition: `commands` is not empty, and all commands were planned with the same topology.
+// Merges the plans of several transactions. Precondition: `commands` is not empty, and all commands were
+// planned with the same topology.
 GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands);
 
 }  // namespace ringhold

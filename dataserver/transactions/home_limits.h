@@ -10,19 +10,22 @@
 
 namespace ringhold {
 
+// The memory limits of the shard that coordinates a transaction.
 struct HomeLimits {
   std::size_t copy_bytes;  // The maximum total size of the key copies for one two-phase commit.
   // How many commits may hold large key copies at a time.
   std::size_t large_copy_permits;
   // How many commits may hold small key copies at a time.
   std::size_t small_copy_permits;
-  // The maximum size of the key copies for transactions that share their locks.
+  // The maximum total size of the key copies for a group of transactions that share their locks.
   std::size_t group_copy_bytes;
-  // The maximum size of transactions that share their locks.
+  // The maximum total size of the commands in such a group.
   std::size_t group_bytes;
-  // New decisions wait while uncommitted decisions use this many bytes.
+  // The coordinator runs no further commands on copies while the writes that await their commit have this
+  // size.
   std::size_t decided_bytes;
-  // New decisions wait while committed, unfinished decisions use this many bytes.
+  // The coordinator starts no further transactions while the committed writes that some shard has not
+  // executed yet have this size.
   std::size_t outcome_bytes;
 };
 

@@ -21,6 +21,7 @@ class LockRecovery {
   void report_waits(WaitReport& waits) const;
 
  private:
+  // Asks the lock's coordinating shard whether the transaction is over, and releases the lock if it is.
   void ask_coordinator(const SlotLock& lock);
   MonoTime granted_at(const SlotLock& lock) const;
 
@@ -28,7 +29,8 @@ class LockRecovery {
   LocalShard& shard_;
   StepSender& steps_;
   Participant& participant_;
-  // The ids of the locks about which a coordinator has been asked, until its answer has been acted on.
+  // The ids of the locks for which ask_coordinator() is in progress. tick() does not ask about these locks
+  // again.
   std::set<Id128> queried_attempts_;
   Guard guard_;
 };

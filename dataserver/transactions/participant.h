@@ -24,7 +24,7 @@ class Participant {
               const std::set<Id128>& running)
       : world_(world), shard_(shard), log_(log), watch_(watch), running_attempts_(running) {}
 
-  // `answered` may be empty.
+  // Handles one encoded request of a coordinator, and passes the answer to `answered`, which may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
   // Rejects all LOCK requests from the shard `home` that are waiting for their slots. That shard repeats the
   // requests that it still needs.
@@ -32,36 +32,48 @@ class Participant {
   // Call this at regular intervals, and when a shard has stopped answering.
   void tick();
   bool is_idle() const { return pending_locks_.empty() && write_reservations_.empty() && copies_.empty(); }
+  // Returns the memory reservations for the writes of transactions.
   const ReservedRoom& room() const { return write_reservations_; }
+  // Returns the largest key that a transaction has recently copied from this shard, if that key is large.
   CopiedKey large_copy() const { return reader_.large_copy(); }
 
  private:
   // A LOCK that is waiting for its slots or is in the log. The same LOCK may arrive again in the meantime.
   struct PendingLock {
     LockRequest request;
-    std::vector<Slot> slots;  // The slots of the request that will actually be locked.
-    std::vector<StepAnswered> senders;
+    std::vector<Slot> slots;            // The slots of the request that will actually be locked.
+    std::vector<StepAnswered> senders;  // One callback for each time that this LOCK has arrived.
     MonoTime arrived_at{};
-    LockGate::Ticket ticket = 0;
+    LockGate::Ticket ticket = 0;  // The LOCK's position among the requests that wait for locked slots.
     // The memory that is charged for this LOCK while it waits, or 0 if it has not had to wait.
     std::size_t charged_bytes = 0;
+    // True once the LOCK has been submitted to the log.
     bool is_submitted = false;
   };
 
   void lock(LockRequest request, StepAnswered answered);
+  // Makes the LOCK wait until its slots are free.
   void wait_in_line(PendingLock& open);
-  // Removes from a LOCK for several transactions the slots that are migrating, and the slots whose current
-  // lock will not end soon. Returns true if the shard has such an abandoned lock.
+  // Narrows a LOCK that several transactions share, so that one unavailable slot does not hold up all of
+  // them. It removes the slots that are migrating, and the slots whose current lock will not end soon.
+  // Returns true if the shard has any lock that will not end soon.
   bool leave_out_slots(PendingLock& open);
   void reject_if_waiting(Id128 attempt);
+  // Returns the error with which this shard must refuse the LOCK, or an empty string.
   std::string_view refusal_reason(const LockStep& step);
   void submit_lock(const Id128& attempt);
+  // Answers a pending LOCK, and removes it from `pending_locks_`.
   void end_lock(const Id128& attempt, StepAnswer answer);
+  // Adds this shard's memory limits, and the requested information about its keys, to the answer to a LOCK.
   void add_to_grant(const LockRequest& request, StepAnswer& grant);
+  // Adds to the answer the times from which the coordinator estimates the offset of this shard's clock.
   void add_times(const PendingLock& lock, StepAnswer& grant);
+  // Lists in the answer the slots of the request that have not been locked.
   void add_missing_slots(const LockRequest& request, std::span<const Slot> locked, StepAnswer& answer);
   void unlock(const UnlockStep& step, std::string_view body, StepAnswered answered);
+  // Tells another shard whether a two-phase commit that this shard coordinates is over.
   void answer_ask(const AskStep& step, StepAnswered answered);
+  // Returns the answer to a coordinator that checks whether this shard is responsive.
   StepAnswer answer_to_poll();
 
   World world_;
@@ -71,8 +83,10 @@ class Participant {
   const std::set<Id128>& running_attempts_;
   std::map<Id128, PendingLock> pending_locks_;  // Keyed by attempt id.
   ReservedRoom write_reservations_{world_.clock, shard_, log_};
+  // The memory that the waiting LOCK requests use.
   std::size_t waiting_lock_bytes_ = 0;
   BufferMemory::Reservation reserved_memory_{world_.network.memory()};
+  // Answers the requests for pages of large copies.
   CopySource copies_{world_.clock, shard_, log_};
   GrantReader reader_{world_.clock, shard_};
   Guard guard_;

@@ -16,6 +16,7 @@
 
 namespace ringhold {
 
+// Appends literal bytes to the reply template `shape`.
 void add_text_to_shape(std::string& shape, std::string_view text);
 // Appends a placeholder for the next reply of each shard in `parts`. `how` is kNone for the reply of a single
 // shard. For a command that was split by keys, it is kInOrder, kSum or kAllOk.

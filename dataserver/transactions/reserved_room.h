@@ -19,10 +19,13 @@ class ReservedRoom {
 
   // Returns how many bytes the holder of the newest lock may write without reserving more memory.
   std::uint64_t bytes_granted_to_new_lock() const;
-  // Requests are answered in order of arrival. Each lock has at most one waiting request.
+  // Reserves memory for the writes under one lock, waiting for the memory if necessary. Requests are answered
+  // in order of arrival. Each lock has at most one waiting request.
   void reserve(const ReserveStep& step, StepAnswered answered);
   // Drops the reservation of a lock. Call this when the lock's UNLOCK has finished.
   void release(const Id128& attempt);
+  // Drops the reservations of locks that have ended, and answers the waiting requests that can be decided
+  // now.
   void tick();
   bool empty() const { return reservations_.empty() && waiting_.empty(); }
   void report_waits(WaitReport& waits) const;
@@ -30,20 +33,21 @@ class ReservedRoom {
  private:
   struct Reservation {
     std::uint64_t bytes = 0;
-    MonoTime since{};
+    MonoTime since{};  // When the memory was reserved.
   };
   struct Request {
     ReserveStep step;
-    MonoTime since{};
+    MonoTime since{};  // When the request arrived.
     StepAnswered answered;
   };
 
   void serve_waiting_requests();
-  // Returns nullopt if the request has to wait.
+  // Returns the answer to a request for memory, or nullopt if the request has to wait.
   std::optional<StepVerdict> verdict_on(const Request& request) const;
   bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
   // Returns the number of bytes between --max-memory and the hard memory limit above it.
   std::uint64_t margin_bytes() const;
+  // Returns the total of the small amounts of memory that locks receive without asking.
   std::uint64_t bytes_granted_to_locks() const;
   // Returns true if `bytes` fit below the hard memory limit, in addition to the keys and all reservations.
   bool fits_in_memory(std::uint64_t bytes) const;
@@ -52,8 +56,8 @@ class ReservedRoom {
   LocalShard& shard_;
   StepLog& log_;
   std::map<Id128, Reservation> reservations_;  // Keyed by attempt id.
-  std::uint64_t reserved_bytes_ = 0;
-  std::deque<Request> waiting_;
+  std::uint64_t reserved_bytes_ = 0;           // The total size of `reservations_`.
+  std::deque<Request> waiting_;                // The requests that wait for memory, oldest first.
   MonoTime last_reserved_at_{};
 };
 

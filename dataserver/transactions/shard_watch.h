@@ -17,7 +17,8 @@ namespace ringhold {
 class ShardWatch {
  public:
   struct Hooks {
-    // Sends a poll. The poll must pass through track(), like any other request.
+    // Sends a request that only checks whether the shard answers. It must pass through track(), like any
+    // other request.
     std::function<void(const Id128& shard, StepAnswered answered)> poll;
     std::function<void()> changed;  // Called when a shard stops answering, or answers again.
   };
@@ -25,44 +26,50 @@ class ShardWatch {
   ShardWatch(const World& world, LocalShard& shard, Hooks hooks)
       : world_(world), shard_(shard), hooks_(std::move(hooks)) {}
 
-  // Call this for each request that is sent to a shard, and use the result in place of `answered`. `answered`
-  // may be empty.
+  // Records that a request has been sent to a shard. Returns a callback that records the answer and then
+  // calls `answered`. Use that callback in place of `answered`, which may be empty.
   StepAnswered track(const Id128& shard, StepAnswered answered);
   // Causes the shard to be polled unless it answers some request soon.
   void expect_answer(const Id128& shard);
+  // Returns true if any shard has stopped answering.
   bool has_silent() const { return !silent_since_.empty(); }
+  // Returns true if the shard has stopped answering.
   bool is_silent(const Id128& shard) const { return silent_since_.contains(shard); }
   // Returns when the shard was found to have stopped answering, or MonoTime::max() if it answers.
   MonoTime silent_since(const Id128& shard) const;
 
-  // Records the level from the answer to a LOCK or a poll.
+  // Records the shard's level, which the answer to a LOCK or a poll reports.
   void record_level(const Id128& shard, const StepAnswer& answer);
   // Returns whether the shard's level lets several transactions share a lock, or nullopt if the shard has not
   // answered yet.
   std::optional<bool> supports_groups(const Id128& shard) const;
 
  private:
-  // All times are measured with Clock::listening_time().
+  // What is known about one shard. All times are measured with Clock::listening_time().
   struct WatchedShard {
+    // The number of requests that the shard has not answered yet.
     std::size_t unanswered_steps = 0;
-    // Since when the shard has owed an answer, or nullopt if it owes none.
+    // When this server began to wait for the shard's next answer, or nullopt if it expects no answer.
     std::optional<MonoTime> quiet_since;
     std::optional<MonoTime> first_polled_at;  // The time of the first poll after `quiet_since`.
-    MonoTime polled_at{};
+    MonoTime polled_at{};                     // The time of the last poll.
     bool has_unanswered_poll = false;
-    MonoTime::duration round_trip{};
+    MonoTime::duration round_trip{};  // The estimated round-trip time to the shard.
+    // True if the shard's level lets several transactions share a lock. Nullopt if the level is unknown.
     std::optional<bool> supports_groups;
   };
 
   void on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at);
   void mark_responsive(const Id128& shard, WatchedShard& watched);
   void tick();
+  // Polls a shard whose answer is late, and marks the shard as silent if it does not answer the poll either.
   void check(const Id128& shard, WatchedShard& watched);
 
   World world_;
   LocalShard& shard_;
   const Hooks hooks_;
   std::map<Id128, WatchedShard> shards_;
+  // The shards that have stopped answering, each with the time at which that was detected.
   std::map<Id128, MonoTime> silent_since_;
   std::unique_ptr<Timer> poll_timer_;  // Created on first use.
 };

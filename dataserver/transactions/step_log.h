@@ -22,11 +22,12 @@ class StepLog final : private ReplicaClient {
   StepLog(const StepLog&) = delete;
   StepLog& operator=(const StepLog&) = delete;
 
-  // Applies the encoded request `body`. `not_before` is the timestamp that the log must have reached, and
-  // must equal the timestamp inside `body`. The request is never forwarded to another leader.
+  // Applies the encoded request `body` on this shard. If necessary, the log's timestamp is first advanced to
+  // `not_before`, which must equal the timestamp inside `body`. The request is never forwarded to another
+  // leader.
   void submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered);
-  // Submits a COMMIT. The slots that hold the transactions' stamps are not handed over to another shard until
-  // it is answered.
+  // Submits a COMMIT. Until it is answered, the shard does not hand over the slots that hold the
+  // transactions' stamps.
   void commit(const CommitStep& step, StepAnswered answered);
   // Delivers `answer` in a later callback, for a request that needs no log entry.
   void answer_later(StepAnswered answered, StepAnswer answer);
@@ -40,20 +41,24 @@ class StepLog final : private ReplicaClient {
     MonoTime since{};
   };
 
+  // Executes a request immediately. This is for a cache, which has no log.
   void execute(StepKind kind, std::string_view body, StepAnswered answered);
+  // Advances the log's timestamp to `time`, if it is behind.
   void raise_archive_time(UnixMs time);
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   World world_;
   LocalShard& shard_;
+  // The requests that wait for the log, keyed by a running number.
   std::map<std::uint64_t, SubmittedStep> submitted_;
   std::uint64_t next_tag_ = 0;
-  UnixMs proposed_archive_time_ =
-      0;  // The timestamp of the last log entry that raise_archive_time() proposed.
+  // The timestamp of the last log entry that raise_archive_time() proposed.
+  UnixMs proposed_archive_time_ = 0;
   Guard guard_;
 };
 
-// Like answer_in_reply(), but also derives StepAnswer::failure from the kind of error.
+// Decodes a shard's reply to a step. Unlike answer_in_reply(), it also sets StepAnswer::failure from the kind
+// of error.
 StepAnswer typed_answer(const TypedReply& reply);
 
 // Returns the arguments of a TRANSACT_STEP, as views into the parameters.

@@ -21,17 +21,19 @@ class StepSender final : private ReplySink {
              ShardWatch& watch)
       : world_(world), shard_(shard), router_(router), participant_(participant), watch_(watch) {}
 
-  // `answered` may be empty. Precondition: this server has a topology.
+  // Sends an encoded request to the leader of `shard`, and passes the answer to `answered`, which may be
+  // empty. Precondition: this server has a topology.
   void send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered);
   // Releases the lock with the id `attempt` on `shard`. If that fails, the shard later asks the coordinator
   // whether the lock is still needed.
   void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);
-  // Returns `shard`, or the current owner of `slot` if the shard has left the cluster. A shard leaves only
-  // when it has no locks and no unfinished commits, so the new owner is right to report that it knows of
-  // none.
+  // Returns `shard`, or the current owner of `slot` if `shard` has left the cluster. A shard leaves only when
+  // it has no locks and no unfinished commits. So the new owner gives the right answer when it reports that
+  // it has none of these.
   Id128 shard_or_successor(const Id128& shard, Slot slot) const;
+  // Returns true if any shard reports that it is overloaded.
   bool has_busy_shard() const { return router_.has_busy_shard(); }
-  // Returns the shard's name for use in messages.
+  // Returns the shard's name, for error messages and log lines.
   std::string name_of(const Id128& shard) const;
   // Returns the error text for a client whose transaction timed out while waiting for the shard.
   std::string lock_timeout_reason(const Id128& shard) const;
@@ -48,12 +50,16 @@ class StepSender final : private ReplySink {
   Router& router_;
   Participant& participant_;
   ShardWatch& watch_;
+  // The callback of each unanswered request to another shard, keyed by request id.
   std::map<std::uint64_t, StepAnswered> answer_callbacks_;
+  // The id of the last request to another shard.
   std::uint64_t next_tag_ = 0;
+  // The tasks of retry_later(), keyed by the time at which they are due.
   std::multimap<MonoTime, std::function<void()>> retries_;
   MonoTime next_warning_at_{};
-  // These two members are created on first use.
+  // Runs the due tasks in `retries_`. Created on first use.
   std::unique_ptr<Timer> retry_timer_;
+  // Sends the requests to other shards through the router. Created on first use.
   std::unique_ptr<Sender> sender_;
   Guard guard_;
 };

@@ -18,9 +18,11 @@ namespace ringhold {
 // The level and the memory that a shard must have in order to execute its commands of a transaction.
 struct ShareNeeds {
   ReleaseLevel level = kFirstLevel;
+  // True if the shard must refuse the commands when its memory is full.
   bool needs_room = false;
   std::uint64_t bytes = 0;  // The number of bytes that the commands may add.
-  // The largest Growth::extra_bytes of any command. This amount must also fit, but it is not reserved.
+  // The largest amount of memory that any one command may need beyond the size of its arguments
+  // (Growth::extra_bytes). The shard must have room for this amount too, but does not reserve it.
   std::uint64_t largest_extra = 0;
 
   void raise_level(ReleaseLevel needed) { level = std::max(level, needed); }
@@ -40,6 +42,7 @@ struct TransactionPlan {
     BareTransaction commands;          // The commands that the shard executes itself.
     ShareNeeds needs;                  // The level and memory that `commands` require.
   };
+  // One command of the transaction.
   struct Command {
     const CommandRow* row = nullptr;
     CommandArguments args;
@@ -58,14 +61,17 @@ struct TransactionPlan {
 
   // Returns the index in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
-  // Returns the keys that the coordinator may write on its copies if `on_copies` is true, and otherwise the
-  // keys that the shards' own commands may write. A key may be listed twice. A script can write every key
-  // that its transaction copies, even a key that it has not declared.
+  // Returns the keys that the transaction may write. If `on_copies` is true, these are the keys that the
+  // coordinator writes on its copies. Otherwise they are the keys that the shards write themselves. A key may
+  // be listed twice. A script can write every key that its transaction copies, even a key that it has not
+  // declared.
   std::vector<std::string_view> written_keys(bool on_copies) const;
+  // Returns true if any key is copied to the coordinator.
   bool has_copies() const;
+  // Returns true if the coordinator runs any command itself, on copies of the command's keys.
   bool runs_at_home() const;
-  // Returns true if the result depends on keys as they were at the LOCK, through copies, reads of elements or
-  // WATCH.
+  // Returns true if the transaction uses copies of keys, reads of elements or WATCH. These show the keys as
+  // they were at the LOCK, so earlier writes under the same lock could invalidate them.
   bool depends_on_locked_state() const;
 };
 

@@ -24,18 +24,23 @@ class TransactionQueue {
   void report_waits(WaitReport& waits) const;
 
  private:
-  using WaitingTransactions =
-      std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
-  // Says which queued transactions have to wait while a GroupAttempt is running.
+  // Keyed by OpenTransaction::queue_time().
+  using WaitingTransactions = std::multimap<MonoTime, TransactionPtr>;
+  // Says which queued transactions have to wait for a running GroupAttempt: none, those that use one of its
+  // slots, or all.
   enum class QueueBlocking : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
   void enqueue(const TransactionPtr& transaction, bool goes_first);
+  // Releases the memory and the slot counts of a transaction that has ended.
   void forget(OpenTransaction& transaction);
   void charge_memory_or_refuse(OpenTransaction& transaction);
+  // If the transaction is paused, lets it try again after a short time.
   void resume_later(const TransactionPtr& transaction);
   void remove(WaitingTransactions::iterator position);
 
+  // Returns true if the transaction is not paused, its shards answer, and no lone transaction is using its
+  // slots.
   bool is_ready(OpenTransaction& transaction) const;
   // Returns whether all shards of the transaction let it share its locks with other transactions, or nullopt
   // if a shard's level is not known yet.
@@ -47,6 +52,7 @@ class TransactionQueue {
   void start_group();
   void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
   void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
+  // Updates `contended_slots_` and `contenders_max_` after a group of transactions has ended.
   void limit_contenders(const GroupMembers& members);
 
   TransactionHome& home_;
@@ -54,14 +60,17 @@ class TransactionQueue {
   // The total size of the queued transactions, including those that have left the queue and are running.
   std::size_t queued_bytes_ = 0;
   BufferMemory::Reservation reserved_memory_{home_.world.network.memory()};
+  // The running two-phase commits, keyed by a running number.
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
   std::uint64_t last_attempt_number_ = 0;
   // For each slot, the number of queued or running transactions that use it. Allocated on first use.
   std::vector<std::uint32_t> transactions_per_slot_;
+  // The slots of the running transactions that have bypassed the queue. Queued transactions on these slots
+  // wait.
   SlotSet slots_tried_alone_;
   // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
   SlotSet contended_slots_;
-  // How many of the transactions that start together next may use `contended_slots_`.
+  // The maximum number of transactions in the next group that may use `contended_slots_`.
   std::size_t contenders_max_ = limits::group_members_max;
   // When the running group of transactions started, or nullopt if no group is running.
   std::optional<MonoTime> group_started_at_;
