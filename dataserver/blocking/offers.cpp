@@ -9,6 +9,7 @@
 #include "common/command/error_text.h"
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
+#include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
 
