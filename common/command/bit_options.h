@@ -35,6 +35,7 @@ Result<BitfieldSteps> parse_bitfield(std::span<const std::string_view> args, std
 
 Result<bitmaps::Operation> parse_bitop(std::span<const std::string_view> args, ReleaseLevel level);
 
+// These two functions refine a command's default effects from its arguments. See CommandRow::effects.
 void effects_of_bitfield(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void effects_of_bitop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 

@@ -61,7 +61,9 @@ class Envelope {
   Args unread_args_;
   std::string_view unread_writes_;  // The unread part of the writes in SCRIPT_WRITES.
   std::vector<std::string_view> decoded_command_;
+  // The keys that a transaction watches, each followed by its state at WATCH.
   Args watched_;
+  // Identifies the user whose permissions apply to the scripts in the envelope, or is empty. See kAsUser.
   std::string_view caller_;
   bool ok_ = true;
 };

@@ -149,7 +149,8 @@ FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAcc
   return options;
 }
 
-// Parses with a current time of 0, at which the parser accepts every expiry that it could accept later.
+// The real time is not known here, so the arguments are parsed with a current time of 0. At that time, the
+// parser accepts every expiry that it could accept later.
 void effects_of_hsetex(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (has_keyword(args, "nx") || has_keyword(args, "xx"))
     effects.level = std::max(row.level, parse_field_access(args, FieldAccess::kSet, 0, kOwnLevel).level);

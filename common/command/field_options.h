@@ -52,6 +52,7 @@ enum class FieldAccess : std::uint8_t { kGet, kSet, kReplicatedSet };
 FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAccess access, UnixMs now,
                                 ReleaseLevel level);
 
+// Refines the default effects of HSETEX from its options. See CommandRow::effects.
 void effects_of_hsetex(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

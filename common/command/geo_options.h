@@ -36,6 +36,7 @@ using LocateMember = std::function<std::optional<geo::Position>(std::string_view
 GeoSearch parse_geo_search(CommandId id, std::span<const std::string_view> args, ReleaseLevel level,
                            const LocateMember& locate);
 
+// Refines the default effects of a geo search from its options. See CommandRow::effects.
 void effects_of_geosearch(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -14,6 +14,7 @@ inline bool may_match_several(std::string_view path) {
   return path.find_first_of("*?,:") != std::string_view::npos || path.find("..") != std::string_view::npos;
 }
 
+// Refines the default effects of a JSON command from its paths. See CommandRow::effects.
 void effects_of_json(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

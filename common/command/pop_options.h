@@ -22,8 +22,9 @@ struct PopOptions {
 // timeout.
 Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_view> args);
 
+// Refines the default effects of the commands that parse_pop() parses. See CommandRow::effects.
 void effects_of_pop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-// The effects function for LPOP and SPOP, whose arguments are `key [count]`.
+// Refines the default effects of LPOP, SPOP and other commands whose arguments are `key [count]`.
 void effects_of_counted_pop(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

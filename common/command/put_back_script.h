@@ -19,9 +19,11 @@
 
 namespace ringhold {
 
+// The positions of `script` and `numkeys` among the arguments of CALL_SCRIPT.
 inline constexpr std::size_t kPutBackTextAt = 3;
 inline constexpr std::size_t kPutBackKeyCountAt = 4;
-// These positions count from the first argument after the keys.
+// The positions of `session`, `side`, `count` and the first item, counted from the first argument after the
+// keys.
 inline constexpr std::size_t kPutBackSessionAt = 0;
 inline constexpr std::size_t kPutBackSideAt = 1;
 inline constexpr std::size_t kPutBackCountAt = 3;

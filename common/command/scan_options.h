@@ -21,11 +21,13 @@ struct ScanOptions {
   bool matches(std::string_view name) const { return !pattern || pattern->matches(name); }
 };
 
+// What a scan command iterates over: SCAN, HSCAN, SSCAN or ZSCAN, in this order.
 enum class ScanOf : std::uint8_t { kKeys, kFields, kMembers, kScoredMembers };
 // Parses [MATCH pattern] [COUNT count]. SCAN also accepts [TYPE type], HSCAN accepts [NOVALUES], and ZSCAN
 // accepts [NOSCORES].
 Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, ScanOf of);
 
+// Refines the default effects of a scan command from its options. See CommandRow::effects.
 void effects_of_scan(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -70,6 +70,7 @@ struct IncrementOptions {
 };
 std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words);
 
+// These four functions refine a command's default effects from its arguments. See CommandRow::effects.
 void effects_of_set(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void effects_of_append(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void effects_of_delex(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);

@@ -27,6 +27,7 @@ inline std::optional<double> parse_score(std::string_view text) {
 }
 
 enum class ZsetOperation : std::uint8_t { kUnion, kIntersection, kDifference, kCount };
+// Says whether the result is returned to the client, or stored in a key.
 enum class ZsetTarget : std::uint8_t { kReply, kKey };
 
 struct ZsetCombination : ParsedOptions {
@@ -39,6 +40,8 @@ struct ZsetCombination : ParsedOptions {
 ZsetCombination parse_zset_combination(std::span<const std::string_view> args, ZsetOperation operation,
                                        ZsetTarget target, ReleaseLevel level);
 
+// Refines the default effects of ZUNION, ZINTER and their variants from their options. See
+// CommandRow::effects.
 void effects_of_aggregate(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

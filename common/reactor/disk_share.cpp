@@ -24,9 +24,9 @@ constexpr double kDiskPauseFactorMax = 8;
 constexpr std::chrono::microseconds kDiskPauseMax{100'000};
 // After this time without a log write, snapshots may use the whole disk.
 constexpr auto kLogIdleTime = std::chrono::seconds(1);
-// A snapshot is saved at full speed if it has written and read fewer bytes than this for each byte that was
-// written to the log. A snapshot is written and then read back, so the log grows by at most half of the
-// snapshot's size meanwhile.
+// For each byte that is written to the log, saving a snapshot must write or read this many bytes. If the save
+// falls behind that ratio, it runs at full speed. A snapshot is written and then read back, so the log grows
+// by at most half of the snapshot's size meanwhile.
 constexpr std::uint64_t kSavedBytesPerLogByte = 4;
 
 }  // namespace

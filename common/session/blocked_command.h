@@ -85,9 +85,10 @@ class BlockedCommand final : private ReplyFilter {
   Ticket ticket_{};
   // A reply with popped elements, which is held until the earlier replies have been sent.
   std::string held_reply_;
-  // The number of replies with popped elements that may still be in the connection's output, and the first
-  // key of the latest of these commands.
+  // The number of replies with popped elements that may still be in the connection's output.
   std::size_t unsent_pops_ = 0;
+  // The first key of the latest command whose popped elements may still be unsent. It is logged if they are
+  // lost.
   std::string unsent_key_;
   std::unique_ptr<Timer> disconnect_poll_timer_;  // Polls for a disconnect. See watch_connection().
   std::unique_ptr<Timer> timeout_timer_;          // Null if there is no timeout.

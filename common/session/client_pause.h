@@ -31,6 +31,7 @@ class Pause {
   void report_waits(WaitReport& waits, MonoTime now);
 
  private:
+  // False if there is certainly no pause. It lets commands skip the mutex.
   std::atomic<bool> may_be_active_ = false;
   std::mutex mutex_;
   MonoTime writes_paused_until_{};

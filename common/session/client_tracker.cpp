@@ -150,8 +150,9 @@ void ClientTracker::on_executed(const CommandRow& row, Args args) {
   });
 }
 
-// Every shard reports a flush on every link, so only the first report after a read is passed on. The flush
-// may be this client's own command, whose reply must come first.
+// Every shard reports a flush on every link, so the same flush arrives many times. Only the first report
+// after a read is sent to the client. The report waits for the reply to the client's last command, because
+// that command may be the flush itself.
 void ClientTracker::invalidate_all() {
   if (std::exchange(has_read_key_, false)) queue_.add({}, last_command_mark_);
 }

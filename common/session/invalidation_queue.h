@@ -35,6 +35,7 @@ class InvalidationQueue {
   static constexpr std::size_t kNodeBytes = 96;
 
   static std::size_t bytes_of(const SharedText& keys) { return kNodeBytes + (keys ? keys->size() : 0); }
+  // Returns true if the first invalidation no longer waits for a reply.
   bool has_ready_message() const;
   void send_ready_messages();
   void send_to_redirect_target(std::vector<SharedText> messages);

@@ -90,6 +90,7 @@ class ReplyStream {
     for (std::size_t i = 0; i < replies.size(); ++i) deliver(ticket_of(i), replies[i], now);
     owner_.on_completed();
   }
+  // Returns true if a ReplyFilter must see the deferred reply before the client does.
   bool has_filter(Ticket ticket) const { return !closed_ && waiting(ticket).filter != nullptr; }
   // Completes the ticket with the reply that `write` writes to its ReplyWriter argument.
   template <typename Write>
@@ -194,7 +195,8 @@ class ReplyStream {
     Ticket ticket{};
     ReplyQueue::Waiting part;  // The command that is being executed.
     ByteBuffer reply;
-    ByteBuffer messages;  // The messages that have arrived meanwhile.
+    // The Pub/Sub messages that have arrived during the EXEC. They are sent after its reply.
+    ByteBuffer messages;
   };
 
   // Returns the buffer in which Pub/Sub messages wait for the end of a reply, or null if they can be sent

@@ -62,6 +62,7 @@ class Journal {
   std::uint64_t bytes() const;
 
  private:
+  // One file of the journal.
   struct Segment {
     std::string path;
     std::uint64_t bytes = 0;

@@ -42,6 +42,7 @@ class Restorer {
   std::unique_ptr<Store> scratch_store_;
   std::optional<SeenKeys> seen_keys_;  // Detects duplicate keys. Set only if the records are only checked.
   Store& store_;
+  // Keys that have expired at this time are skipped.
   UnixMs now_ = 0;
   std::uint64_t value_bytes_max_ = store_.options().value_bytes_max;
   std::uint64_t expired_keys_ = 0;

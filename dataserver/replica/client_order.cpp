@@ -19,9 +19,9 @@ constexpr std::uint64_t kMarkSessionOffset = 0x51ed270b9f3c8d47;
 
 using KeysBySlot = std::map<std::uint64_t, std::string_view>;
 
-// Returns the slots of a write, each with one of its keys. If the leader logs an outcome instead of the
-// write, the outcome names one of these slots. So if the write was not overtaken at the leader, its outcome
-// is not overtaken at the followers.
+// Returns the slots of a write, each with one of its keys. The leader may log a write's result instead of the
+// write. That result names one of these slots. So the followers find no later write on that slot if the
+// leader has found none.
 KeysBySlot slots_to_mark(const CommandRow& row, Envelope::Args args, Database database) {
   KeysBySlot slots;
   std::vector<std::uint32_t> positions;

@@ -9,8 +9,9 @@ namespace ringhold {
 
 namespace {
 
-// These are divisors of ReplyRecords::bytes_max(), which all client sessions share. One session may keep
-// a quarter. Once half is in use, only sessions that keep less than 1/1,024 are accepted.
+// The stored replies of all client sessions share ReplyRecords::bytes_max(), and these constants are divisors
+// of that limit. One session may use a quarter of the limit. Once half of the limit is in use, a session's
+// commands are accepted only if the session uses less than 1/1,024.
 constexpr std::size_t kOneSessionShare = 4;
 constexpr std::size_t kContendedShare = 2;
 constexpr std::size_t kSmallSessionShare = 1024;
@@ -36,7 +37,7 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
   return {};
 }
 
-// If a session has acknowledged all its earlier commands, it has no other commands in flight.
+// If a session has confirmed that it has received all earlier replies, it has no other commands in flight.
 bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp) {
   return stamp.sequence > stamp.acknowledged_below ||
          records.room_bytes(SessionKind::kClient) >= records.bytes_max() / kOneSessionShare;

@@ -174,8 +174,8 @@ class BatchDigest {
 std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before) {
   BatchReader batch(payload);
   BatchDigest digest(store, now, batch.head().seed);
-  // Sample the last commands before a random byte of the batch, or the first commands if that byte comes
-  // early.
+  // Choose a random byte of the batch, and sample the commands just before it. If too few commands precede
+  // that byte, sample the first commands of the batch.
   const char* const end = payload.data() + batch.head().seed % payload.size();
   std::array<BatchCommand, limits::kDigestCommandsMax> sample;
   const std::size_t pause_ms = std::min(static_cast<std::size_t>(now - before), sample.size());

@@ -35,8 +35,8 @@ bool is_wholly_undone(const FlushRecord& flush) {
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
     : clock_(clock), driver_(driver), kept_history_(driver.kept()), measure_disk_(std::move(disk)) {}
 
-// Decodes the FlushRecords of the kept flushes that were found at startup. An unreadable record gets the time
-// 0, so it expires.
+// Decodes the FlushRecords that were found on disk at startup. An unreadable record gets the time 0, so it
+// expires.
 void FlushKeeper::decode_new_records() {
   const std::vector<raft_io::KeptPoint>& points = kept_history_.list().points;
   while (flushes_.size() < points.size())

@@ -42,7 +42,9 @@ class ProposalQueue {
     raft_io::Driver& driver;
     ReplicatedStore& state;
     CommandOutcomes& outcomes;
+    // The script engine and the memory limit. The leader needs them to execute a batch before its commit.
     const ScriptMeans& scripts;
+    // Returns the timestamp for a new log entry.
     std::function<UnixMs()> next_log_time;
     // Called when the leader has executed a command before its commit. See ReplicaOwner::on_ran_ahead.
     std::function<void()> on_ran_ahead;

@@ -213,7 +213,7 @@ ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, Uni
   if (known.verdict != ReplyRecords::Verdict::kRepeated) return known;
   if (stamp.deadline < now) return {ReplyRecords::Verdict::kTooLate, {}};
   // If there are no records of slots, the command has failed, or was executed at a lower level of the log.
-  // Its kept reply is final then.
+  // Its stored reply is then returned without executing the command again.
   return records.kept_from(first_record_of(stamp), kUnitCount).empty() ? known : ReplyRecords::Answer{};
 }
 

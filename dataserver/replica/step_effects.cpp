@@ -68,8 +68,8 @@ class StepEffects {
     return {.verdict = text.empty() ? StepVerdict::kLost : StepVerdict::kDone, .text = std::string(text)};
   }
 
-  // Drops the stored outcome of a finished transaction. Retries were recognised by that outcome so far, so
-  // the replies are now recorded under their stamps.
+  // Drops the stored outcome of a finished transaction. Until now, that outcome has served to recognise
+  // retries. From now on, the replies do so, and they are therefore recorded under their stamps.
   StepAnswer apply(const ForgetStep& step) {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const TransactionOutcome> outcome = locks_.forget(step.attempt);

@@ -28,6 +28,7 @@ enum class StepKind : char {
   kReserve = 'R',
   kCopy = 'P'
 };
+// The positions of `kind` and `body` among the arguments of TRANSACT_STEP.
 inline constexpr std::size_t kStepKindArgument = 1;
 inline constexpr std::size_t kStepBodyArgument = 3;
 

@@ -47,7 +47,8 @@ struct PeerConnection {
   TopologyVersion known_version;
   // The version of the last topology that was sent to the peer.
   TopologyVersion last_sent_version;
-  std::uint64_t reply_bytes_max = 0;  // See HelloMessage::reply_bytes_max.
+  // The size of the largest reply that the peer accepts, or 0 if the peer has not reported a limit.
+  std::uint64_t reply_bytes_max = 0;
   // Detects that commands are queuing on this connection.
   LinkLoad load;
   // True once the peer's Hello message has been accepted.

@@ -183,8 +183,8 @@ void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_vi
   stream_.flush();
 }
 
-// Writes with NOLOOP repeat their invalidations, so the backlog needs a limit. Closing the link is safe,
-// because the peer then invalidates all its keys.
+// A client with CLIENT TRACKING … NOLOOP can cause the same invalidation again and again, so the unsent
+// invalidations need a limit. Closing the link is safe, because the peer then invalidates all its keys.
 void PeerSession::invalidate(std::string_view keys) {
   invalidation_bytes_ = std::min(invalidation_bytes_, stream_.unsent()) + keys.size();
   if (invalidation_bytes_ <= limits::kMessagesWaitingMax) return on_message({}, {}, keys);

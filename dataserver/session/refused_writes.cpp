@@ -33,9 +33,9 @@ bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) 
   return refusal.stamp.session == later.session && refusal.stamp.sequence < later.acknowledged_below;
 }
 
-// Only commands with an ordinary stamp need a record, because the others are kept in order in other ways.
-// Chained commands stop at the first that has no stored reply. Later commands wait for a flush. Stamps from
-// clients are ordered by replica/client_order.h.
+// Only a command with a stamp of its own needs a record. The other commands keep their order in other ways. A
+// chain of dependent commands stops at the first command without a stored reply. A flush holds back its
+// client's later commands. Commands with a client's own stamp are ordered by replica/client_order.h.
 void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* idle) {
   if (stamp.session == 0 || stamp.sharing != StampSharing::kNone || !shard_.deduplicates() ||
       shard_.log_level() < kLevelOfBounds || broken("refusal-not-logged"))

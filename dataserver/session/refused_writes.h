@@ -56,7 +56,7 @@ class RefusedWrites final : private ReplicaClient {
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   LocalShard& shard_;
-  // The oldest refusal is first.
+  // The refusals that have not been submitted to the log yet, oldest first.
   std::deque<Refusal> refusals_;
   // The total size of the replies whose Refusal::key is set.
   std::size_t large_reply_bytes_ = 0;

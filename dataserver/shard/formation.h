@@ -16,7 +16,8 @@
 
 namespace ringhold {
 
-// Returns true if a quorum of the members is at least as large as a majority of the listed replicas.
+// Returns true if the shard has enough voters. A quorum of `members` must be at least as large as a majority
+// of the replicas that the topology lists for the shard.
 inline bool has_listed_quorum(const raft::Membership& members, const Shard& listed) {
   return 2 * members.quorum() > listed.replicas.size();
 }

@@ -21,6 +21,7 @@ class LoadGauge {
     const std::uint64_t work = client_commands() + store_.changes();
     is_high_ = work >= std::exchange(work_at_last_sample_, work) + kLoadMin;
   }
+  // Returns true if the load was high between the last two samples.
   bool is_high() const { return is_high_; }
   std::uint64_t client_commands() const { return stats_.traffic().client_commands(); }
 

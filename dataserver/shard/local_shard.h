@@ -61,7 +61,9 @@ class LocalShard {
   Store& store() { return store_; }
   bool is_durable() const { return options_.is_durable(); }
   ShardState& state() { return state_; }
+  // Returns this server's address, its topology and the slots that it serves.
   Placement& placement() { return placement_; }
+  // Returns the object that enforces --max-memory and the quotas of tenants.
   MemoryLimit& memory() { return memory_; }
   // Returns the queue in which commands wait for slots that transactions have locked.
   LockGate& locks() { return locks_; }
@@ -163,9 +165,9 @@ class LocalShard {
   virtual void confirm_reads(const std::function<void(bool)>& done) { done(true); }
   // Returns true if this replica is up to date enough to serve reads that are allowed to be stale.
   virtual bool is_current(MonoTime /*fresh_now*/) const { return false; }
-  // WAIT uses these two functions. log_end() returns the last index of the leader's log, and copies_of()
-  // returns the number of followers that have the log up to `index`.
+  // Returns the last index of the leader's log. WAIT waits until the followers have reached this index.
   virtual raft::LogIndex log_end() const { return {}; }
+  // Returns the number of followers that have the log up to `index`.
   virtual std::uint64_t copies_of(raft::LogIndex /*index*/) const { return 0; }
   // Identifies the batch whose writes are in the store but not committed yet. Returns 0 if there is none.
   virtual std::uint64_t batch_ahead() const { return 0; }

@@ -24,6 +24,7 @@ class Placement {
   void set_self(const Address& self) { self_ = self; }
   TopologyHolder& topology() { return topology_; }
   const TopologyHolder& topology() const { return topology_; }
+  // Returns the record of which slots and unsharded databases this server serves.
   Ownership& ownership() { return ownership_; }
   const Ownership& ownership() const { return ownership_; }
   // Returns the shard's name in the topology, or the value of --name if the topology does not list the

@@ -23,7 +23,8 @@ UnixMs ShardClock::log_time_at(MonoTime now) {
 
 UnixMs ShardClock::wall_time_without_jump() {
   using std::chrono::milliseconds;
-  // The cache stepped back by less than the clock did, because its time ran slower while it waited.
+  // The cache's time ran slower while the cache waited to follow the clock, so it was set back by less than
+  // the clock was. The margin covers that difference.
   constexpr auto kMargin =
       milliseconds(limits::kClockBehindTimeout) / kLogClockLosesPart + limits::kClockSkewMax;
   const MonoTime now = clock_.turn_time();

@@ -41,9 +41,10 @@ class ShardClock {
   }
   // Must be called after the expiry times of a cache's keys have been moved by `step`.
   void on_step(const TimeStep& step);
-  // Returns the part of a forward jump of the wall clock that the cache's time ignores for now, normally 0.
-  // If a cache has followed a clock that was wrongly set back, its keys would expire early when the clock is
-  // corrected. So the jump is withheld until the expiry times have been moved forward by the same amount.
+  // Returns how much of a forward jump of the wall clock the cache's time ignores for now. This is normally
+  // 0. Suppose that the clock was wrongly set back, and the cache has followed it. Correcting the clock would
+  // then make keys expire early. So the cache ignores the jump until it has moved its expiry times forward by
+  // the same amount.
   UnixMs withheld_ms() const { return withheld_ms_; }
   // Returns how far the shard's time is ahead of all clocks because one clock was wrong. This is normally 0.
   std::chrono::milliseconds ahead() const;
