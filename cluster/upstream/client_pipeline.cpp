@@ -48,10 +48,10 @@ template <typename Append>
 // This is the hot path: nearly all commands of a pipeline are appended to an existing request here.
 [[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
                                                      std::uint64_t tag) {
-  if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
+  if (command.row.id == CommandId::kSendMessage) may_have_pending_publish_ = true;
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
-    return backlog_.barriers == 0 && waves_left_to_gather_ == 0 &&
+    return backlog_.barriers == 0 && batches_left_to_collect_ == 0 &&
            order().judge({command.row, next_order_, slot, nullptr, may_overtake_messages_now()}) ==
                Order::Verdict::kSend;
   };
@@ -75,8 +75,8 @@ template <typename Append>
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                          request.may_begin_run && may_overtake_messages_now()};
-  command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
-  if (waves_left_to_gather_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
+  command.may_overtake_message = may_have_pending_publish_ && may_overtake_message(request);
+  if (batches_left_to_collect_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
 }
@@ -89,11 +89,11 @@ template <typename Append>
       return !command.is_answered && command.row->id == CommandId::kSendMessage;
     });
   };
-  may_have_messages_ = backlog_.any_of(has_message);
+  may_have_pending_publish_ = backlog_.any_of(has_message);
   const auto is_ahead = [&](const UpstreamRequest& other) {
     return other.has_left() && other.origin.order < request.origin.order && has_message(other);
   };
-  return may_have_messages_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
+  return may_have_pending_publish_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
 }
 
 // --- sending the held commands ---
@@ -114,7 +114,8 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     for (UpstreamRequest* request : requests) {
       if (request->stamps != nullptr && !request->delivery.may_have_run) request->forget_stamp();
     }
-    if (order().protects_reads()) is_kept = choose_kept_reads(requests, /*keeps_wide_reads=*/false);
+    if (order().protects_reads())
+      is_kept = choose_reads_with_stored_reply(requests, /*stores_multi_slot_replies=*/false);
   }
   wave_ = &wave;
   for (std::size_t i = 0; i < requests.size(); ++i)
@@ -124,18 +125,18 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     backlog_.has_sent_chain = true;
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
-  if (wave.has_sent_keys && waves_left_to_gather_ > 0) --waves_left_to_gather_;
+  if (wave.has_sent_non_publish && batches_left_to_collect_ > 0) --batches_left_to_collect_;
   // If this pass has asked the shards to store the replies to several reads, collect the client's next
   // commands too before sending them. For a single read that is not worthwhile, because waiting for its reply
   // costs no more than storing the reply.
-  if (wave.kept_read_count > 1) waves_left_to_gather_ = limits::kGatheredWaves;
+  if (wave.kept_read_count > 1) batches_left_to_collect_ = limits::kGatheredWaves;
 }
 
 void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
   command.may_pass_held_messages =
       wave_->has_held_message && request.is_plain() && !may_publish(request, router_.scripts());
-  command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
+  command.may_overtake_message = may_have_pending_publish_ && may_overtake_message(request);
   command.is_kept_read = is_kept || request.is_in_doubt();
   command.fits_chain =
       !wave_->has_chain() || (wave_->chained < chain_commands_max_ && (is_kept || may_be_chained(request)));
@@ -166,14 +167,14 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
 // The request may have been freed when this function returns.
 void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
   if (!broken("message-passes-held-write")) wave_->add_write(request);
-  if (!request.is_message()) wave_->has_sent_keys = true;
+  if (!request.is_message()) wave_->has_sent_non_publish = true;
   if (is_chained) {
     ++wave_->chained;
     if (request.row->is_read_only()) ++wave_->kept_read_count;
     wave_->chained_slots.add(request.slots());
-    wave_->last_chained = request.origin.order;
+    wave_->last_chained_order = request.origin.order;
   } else {
-    wave_->last_chained.reset();
+    wave_->last_chained_order.reset();
     request.attempt.chain = StampSharing::kNone;
     if (route_.retries_writes) wave_->add_unkept_reads(request);
     const RunCommand command{request.row, request.origin.tag, request.origin.order, 0, request.target.slot};
@@ -221,19 +222,21 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
 // The shard stores a read's reply if a write or another stored read of the same slot follows it. But no reply
 // is stored ahead of a command that is being retried with its stamp. That command would have to wait for the
 // stored replies, and its deadline is running.
-std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* const> requests,
-                                                    bool keeps_wide_reads) const {
+std::vector<bool> ClientPipeline::choose_reads_with_stored_reply(std::span<UpstreamRequest* const> requests,
+                                                                 bool stores_multi_slot_replies) const {
   std::vector<bool> is_kept(requests.size());
   SlotMask later;
   for (std::size_t i = requests.size(); i-- > 0 && !requests[i]->is_in_doubt();) {
     const UpstreamRequest& request = *requests[i];
     if (request.row->is_read_only()) {
-      const bool is_wanted = later.intersects(request) || (keeps_wide_reads && request.target.many_slots);
+      const bool is_wanted =
+          later.intersects(request) || (stores_multi_slot_replies && request.target.many_slots);
       if (!is_wanted || !may_be_chained(request)) continue;
       // Some reply will be stored, so start again and also store the replies of all multi-slot reads. Such a
       // read may have to be chained because of one slot, and would then wait for the ordinary reads of its
       // other slots.
-      if (!keeps_wide_reads) return choose_kept_reads(requests, /*keeps_wide_reads=*/true);
+      if (!stores_multi_slot_replies)
+        return choose_reads_with_stored_reply(requests, /*stores_multi_slot_replies=*/true);
       is_kept[i] = true;
     }
     if (request.is_plain()) later.add(request.slots());
@@ -252,7 +255,7 @@ bool ClientPipeline::may_be_chained(const UpstreamRequest& request) const {
 // Links a chained command to the previous chained command at its shard. For a command that was split by
 // shard, this is called for each piece.
 bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream) {
-  if (wave_ == nullptr || wave_->last_chained != request.origin.order) return true;
+  if (wave_ == nullptr || wave_->last_chained_order != request.origin.order) return true;
   const auto end =
       std::ranges::find_if(wave_->chain_ends, [&](const auto& one) { return one.first == &upstream; });
   const bool is_first = end == wave_->chain_ends.end();

@@ -47,14 +47,14 @@ class ClientPipeline final : public Sender {
                     const Append& append);
   // Chooses the reads whose replies the shard has to store, so that a retry of the read gets the same reply.
   // The result has one flag for each request.
-  std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
-                                      bool keeps_wide_reads) const;
+  std::vector<bool> choose_reads_with_stored_reply(std::span<UpstreamRequest* const> requests,
+                                                   bool stores_multi_slot_replies) const;
   // Returns true if the request can be part of a chain. The comment at the top of this file explains chains.
   bool may_be_chained(const UpstreamRequest& request) const;
   // Returns true if the request may publish a message while an earlier PUBLISH is in flight.
   bool may_overtake_message(const UpstreamRequest& request);
   // Sends a request that has been waiting in the queue, or puts it back if it must still wait. `is_kept` is
-  // the request's flag from choose_kept_reads().
+  // the request's flag from choose_reads_with_stored_reply().
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
   // Puts the request back into the queue of commands that wait for earlier commands.
@@ -64,7 +64,7 @@ class ClientPipeline final : public Sender {
 
   const RouteState& route_;
   // False if it is certain that no PUBLISH of this client is waiting for its reply.
-  bool may_have_messages_ = false;
+  bool may_have_pending_publish_ = false;
   Wave* wave_ = nullptr;  // The state of the current call of send_wave(), or null outside that call.
   // The size in bytes of the last request that carried several commands. The next such request preallocates
   // this size.
@@ -75,7 +75,7 @@ class ClientPipeline final : public Sender {
   // While this is positive, new commands are held until the session has submitted everything that it has
   // parsed. That lets the shard store the replies to the first reads of a pipeline too, so that later writes
   // need not wait. It counts down each time that the held commands are sent.
-  int waves_left_to_gather_ = 0;
+  int batches_left_to_collect_ = 0;
 };
 
 }  // namespace ringhold

@@ -75,10 +75,10 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   if (keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 &&
       fits_into_run(row)) [[likely]]
     return pipeline().submit_to_slot(command, slot_of(args[1], command.database), *this, ticket);
-  submit_uncommon(command, ticket);
+  submit_general_command(command, ticket);
 }
 
-[[gnu::noinline]] void ClusterClient::submit_uncommon(const ClientCommand& command, Ticket ticket) {
+[[gnu::noinline]] void ClusterClient::submit_general_command(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;

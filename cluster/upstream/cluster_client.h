@@ -44,7 +44,7 @@ class ClusterClient : public Upstream, private ReplySink {
   // Returns true if the session must not start this command yet. Commands on keys and PUBLISH may queue
   // behind unsent commands. Other commands must wait, because they act on the connection or the process, or
   // could close the connection while earlier commands are unsent.
-  bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
+  bool must_wait(const CommandRow& row) const { return !may_queue_behind_unsent(row) && has_unsent(); }
   std::size_t bytes_in_flight() const {
     return (pipeline_ == nullptr ? 0 : pipeline_->held_bytes()) +
            (spread_wait_ == nullptr ? 0 : spread_wait_->held_bytes() + spread_wait_sender_->held_bytes());
@@ -84,14 +84,14 @@ class ClusterClient : public Upstream, private ReplySink {
   // PUBLISH in a script there can count the subscriber.
   bool is_counted(ChannelKind kind, std::string_view name) const;
   // Returns true if the command may be started while earlier commands of the client have not been sent yet.
-  static bool may_follow_unsent(const CommandRow& row) {
+  static bool may_queue_behind_unsent(const CommandRow& row) {
     if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return !row.has(kBlocking);
     return row.group == CommandGroup::kTransactions || row.id == CommandId::kPing ||
            row.id == CommandId::kEcho || row.id == CommandId::kSelect;
   }
   void make_pipeline();
   // Handles everything except plain single-key commands.
-  void submit_uncommon(const ClientCommand& command, Ticket ticket);
+  void submit_general_command(const ClientCommand& command, Ticket ticket);
   // Starts or refuses a BLPOP, LMPOP, XREAD or similar command whose keys are in several slots. Returns false
   // if the command should go to the pipeline instead. Precondition: chooses_among_keys().
   bool try_spread_wait(const ClientCommand& command, Ticket ticket);

@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds kCountedSubscriptionWait{250};
 }  // namespace
 
 CountedSubscriptions::CountedSubscriptions(Router& router, std::uint64_t client)
-    : sender_(router, client),
+    : subscription_sender_(router, client),
       answer_timer_(router.world().scheduler.make_timer([this] { stop_awaiting_all(); })) {}
 
 void CountedSubscriptions::begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done) {
@@ -24,18 +24,20 @@ void CountedSubscriptions::begin(std::uint64_t id, const ChannelName& name, Tena
   const char kind[] = {static_cast<char>(name.kind), '\0'};
   const CommandRow& row = command_row(CommandId::kListen);
   const std::string_view args[] = {row.name, name.text, kind};
-  sender_.set_tenant(tenant);
-  sender_.submit({.row = row, .args = args, .database = name.home, .keeps_retrying = true}, *this, id);
+  subscription_sender_.set_tenant(tenant);
+  subscription_sender_.submit({.row = row, .args = args, .database = name.home, .keeps_retrying = true},
+                              *this, id);
 }
 
 void CountedSubscriptions::end(std::uint64_t id, Done done) {
   if (active_ids_.erase(id) == 0) return done();
   await_answer(id, std::move(done));
-  sender_.end_wait(id);
+  subscription_sender_.end_wait(id);
 }
 
 std::size_t CountedSubscriptions::held_bytes() const {
-  return RemoteSubscriptions::bytes_for(sender_.backlog().requests, sender_.backlog().argument_bytes);
+  return RemoteSubscriptions::bytes_for(subscription_sender_.backlog().requests,
+                                        subscription_sender_.backlog().argument_bytes);
 }
 
 void CountedSubscriptions::await_answer(std::uint64_t id, Done done) {

@@ -44,7 +44,7 @@ class CountedSubscriptions final : private ReplySink {
   void on_waiting(std::uint64_t id) override;
   void on_reply(std::uint64_t id, const TypedReply& reply, std::string_view arguments) override;
 
-  Sender sender_;
+  Sender subscription_sender_;
   std::set<std::uint64_t> active_ids_;  // The ids of the subscriptions that have begun and not ended.
   // The callback of each subscription that waits for its shard's answer, keyed by subscription id.
   std::map<std::uint64_t, Done> pending_callbacks_;

@@ -19,13 +19,13 @@ std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& co
   const bool needs_log = topology.owner(slot_of(command.args[keys.front()])).is_durable();
   std::optional<std::string_view> chosen;
   std::size_t chosen_shard = SIZE_MAX;
-  for (const std::uint32_t client_changed_at : keys) {
-    const Slot slot = slot_of(command.args[client_changed_at]);
+  for (const std::uint32_t key_position : keys) {
+    const Slot slot = slot_of(command.args[key_position]);
     if (!record_use(slot, static_cast<std::uint32_t>(client), now) ||
         topology.owner_index(slot) >= chosen_shard)
       continue;
     if (needs_log && !topology.owner(slot).is_durable()) continue;
-    chosen = command.args[client_changed_at];
+    chosen = command.args[key_position];
     chosen_shard = topology.owner_index(slot);
   }
   return chosen;

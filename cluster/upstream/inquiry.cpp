@@ -16,9 +16,9 @@ Inquiry::Inquiry(Router& router, const UpstreamRequest& request)
       original_state_(request),
       arguments_(request.arguments.view()),
       key_(first_key_of(request)),
-      sender_(router, popping_client_.client),
+      inquiry_sender_(router, popping_client_.client),
       retry_timer_(router.world().scheduler.make_timer([this] { send_inquiry(); })) {
-  sender_.set_tenant(popping_client_.tenant);
+  inquiry_sender_.set_tenant(popping_client_.tenant);
   original_state_.delivery.record_missed_reply(router.world().clock.turn_time());
 }
 
@@ -34,7 +34,7 @@ void Inquiry::start(Done done) {
 void Inquiry::send_inquiry() {
   const CommandRow& row = command_row(CommandId::kBlpop);
   const std::string_view args[] = {row.name, key_, "-1"};
-  UpstreamRequest& request = sender_.make_request(
+  UpstreamRequest& request = inquiry_sender_.make_request(
       {row, args, original_state_.context.resp, Role::kClient, {}, popping_client_.database}, *this, 0);
   request.target.slot = original_state_.target.slot;
   request.attempt.lane = original_state_.attempt.lane;
@@ -44,7 +44,7 @@ void Inquiry::send_inquiry() {
   delivery.may_have_run = delivery.is_ending = delivery.is_inquiry = true;
   delivery.reply_keeper = original_state_.delivery.reply_keeper;
   delivery.reply_kept_until = original_state_.delivery.reply_kept_until;
-  sender_.route_all(std::array{&request});
+  inquiry_sender_.route_all(std::array{&request});
 }
 
 void Inquiry::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {

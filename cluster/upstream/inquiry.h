@@ -46,7 +46,7 @@ class Inquiry final : private ReplySink {
   RequestState original_state_;         // A copy of the original request's state. Its pointers are not used.
   std::string arguments_;               // The encoded arguments of the blocking command.
   std::string key_;                     // The first key of the blocking command.
-  Sender sender_;                       // Sends the inquiry to the key's shard.
+  Sender inquiry_sender_;               // Sends the inquiry to the key's shard.
   std::unique_ptr<Timer> retry_timer_;  // Null once the inquiry has ended.
   Done done_;
 };

@@ -151,7 +151,7 @@ class Order {
 
   bool waits_for_write(const Command& command) const {
     if (!orders_messages()) return false;
-    if (wave_ != nullptr) return wave_->oldest_write < command.order;
+    if (wave_ != nullptr) return wave_->oldest_write_order < command.order;
     return backlog_.any_of(
         [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
   }

@@ -10,7 +10,7 @@ namespace ringhold {
 
 PatternOrder::PatternOrder(Router& router, Sender& sender, SubscriptionHandler& handler)
     : router_(router),
-      sender_(sender),
+      subscription_sender_(sender),
       handler_(handler),
       drained_topology_(router.topology()),
       reserved_memory_(router.world().network.memory()) {}
@@ -33,20 +33,20 @@ void PatternOrder::on_message(std::uint64_t id, const std::string& shard, Slot s
   held_bytes_ += held_messages_.back().bytes();
   if (held_bytes_ > limits::held_message_bytes_max || !reserved_memory_.try_resize(held_bytes_))
     deliver_held(router_.topology()->version);
-  if (missing_answers_ == 0) probe_shards();
+  if (unanswered_probe_count_ == 0) probe_shards();
 }
 
 void PatternOrder::probe_shards() {
   const TopologyPtr topology = probed_topology_ = router_.topology();
   const std::string_view question[] = {"cluster", "countkeysinslot", "0"};
-  missing_answers_ = topology->shards.size();
+  unanswered_probe_count_ = topology->shards.size();
   // A shard that has left cannot be asked.
   for (const Shard& shard : drained_topology_->shards) {
     if (topology->find_shard(shard.name) == nullptr) unanswered_shards_.insert(shard.name);
   }
   for (std::size_t i = 0; i < topology->shards.size(); ++i)
-    sender_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question},
-                            topology->shards[i].name, *this, i);
+    subscription_sender_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question},
+                                         topology->shards[i].name, *this, i);
 }
 
 void PatternOrder::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
@@ -56,7 +56,7 @@ void PatternOrder::on_reply(std::uint64_t tag, const TypedReply& reply, std::str
   } else {
     unanswered_shards_.erase(shard);
   }
-  if (--missing_answers_ > 0) return;
+  if (--unanswered_probe_count_ > 0) return;
   drained_topology_ = std::exchange(probed_topology_, nullptr);
   deliver_held(drained_topology_->version);
 }

@@ -52,7 +52,7 @@ class PatternOrder final : private ReplySink {
 
   Router& router_;
   // Sends the client's subscriptions, and the probes that must follow them on the same links.
-  Sender& sender_;
+  Sender& subscription_sender_;
   SubscriptionHandler& handler_;
   // Every Pub/Sub message that a shard published under an older topology than this one has arrived, or will
   // be dropped.
@@ -60,7 +60,7 @@ class PatternOrder final : private ReplySink {
   // The topology that was current when probe_shards() was called. It replaces `drained_topology_` when all
   // shards have answered.
   TopologyPtr probed_topology_;
-  std::size_t missing_answers_ = 0;  // The number of shards that have not answered probe_shards() yet.
+  std::size_t unanswered_probe_count_ = 0;  // The number of shards that have not answered probe_shards() yet.
   // The shards that have failed to answer a probe, or have left. Their old messages may still arrive.
   std::set<std::string> unanswered_shards_;
   std::deque<HeldMessage> held_messages_;

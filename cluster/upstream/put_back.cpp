@@ -127,13 +127,13 @@ PutBack::PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient
                  std::vector<std::string> command)
     : router_(router),
       retried_bytes_(retried_bytes),
-      sender_(router, popping_client.client),
+      push_pipeline_(router, popping_client.client),
       database_(popping_client.database),
       session_(popping_client.session),
       command_(std::move(command)),
       retry_timer_(router.world().scheduler.make_timer([this] { send(); })),
       stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
-  sender_.set_tenant(popping_client.tenant);
+  push_pipeline_.set_tenant(popping_client.tenant);
 }
 
 PutBack::~PutBack() {
@@ -152,9 +152,9 @@ void PutBack::send() {
   if (!recognised_until_) stamp_.acknowledged_below = ++stamp_.sequence;
   sent_at_ = router_.world().clock.turn_time();
   const std::vector<std::string_view> args(command_.begin(), command_.end());
-  sender_.submit({*find_command(args).row, args, RespVersion::k2, Role::kClient,
-                  is_stamped_ ? stamp_ : Stamp(), database_},
-                 *this, 0);
+  push_pipeline_.submit({*find_command(args).row, args, RespVersion::k2, Role::kClient,
+                         is_stamped_ ? stamp_ : Stamp(), database_},
+                        *this, 0);
 }
 
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {

@@ -62,7 +62,7 @@ class PutBack final : private ReplySink {
 
   Router& router_;
   std::size_t& retried_bytes_;
-  ClientPipeline sender_;  // Sends `command_` to the key's shard.
+  ClientPipeline push_pipeline_;  // Sends `command_` to the key's shard.
   Database database_;
   std::uint64_t session_;             // See PoppingClient.
   std::vector<std::string> command_;  // The command that pushes the elements back.

@@ -19,14 +19,14 @@ auto find_tag(const std::map<std::string, std::uint64_t>& tags, std::uint64_t ta
 
 void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant,
                                 Database home) {
-  sender_.set_tenant(tenant);
+  subscription_sender_.set_tenant(tenant);
   database_ = home;
   Subscription& subscription = subscriptions_[id];
   subscription.name = name;
   subscription.kind = kind;
   subscription.is_everywhere = is_everywhere(kind, name);
   if (kind == ChannelKind::kPattern && pattern_order_ == nullptr && router_.topology() != nullptr)
-    pattern_order_ = std::make_unique<PatternOrder>(router_, sender_, handler_);
+    pattern_order_ = std::make_unique<PatternOrder>(router_, subscription_sender_, handler_);
   if (subscription.is_everywhere && router_.topology() != nullptr)
     return subscribe_everywhere(id, subscription);
   subscription.is_everywhere
@@ -62,8 +62,8 @@ void RemoteSubscriptions::subscribe_at(std::uint64_t id, Subscription& subscript
   ClientCommand command{row, args};
   command.database = database_;
   command.keeps_retrying = keeps_retrying;
-  subscription.is_everywhere ? sender_.submit_to_shard(command, shard, *this, tag)
-                             : sender_.submit(command, *this, tag);
+  subscription.is_everywhere ? subscription_sender_.submit_to_shard(command, shard, *this, tag)
+                             : subscription_sender_.submit(command, *this, tag);
 }
 
 void RemoteSubscriptions::end(std::uint64_t id) {
@@ -76,17 +76,17 @@ void RemoteSubscriptions::end(std::uint64_t id) {
     if (id_by_tag_.erase(tag) > 0) asked.push_back(tag);
   }
   if (asked.empty()) return handler_.on_subscription_changed(id, {});
-  missing_end_answers_[id] = asked.size();
+  unconfirmed_end_counts_[id] = asked.size();
   for (const std::uint64_t tag : asked) {
     ending_id_by_tag_[tag] = id;
-    sender_.end_wait(tag);
+    subscription_sender_.end_wait(tag);
   }
 }
 
 void RemoteSubscriptions::record_end(std::uint64_t tag) {
   const auto ended = ending_id_by_tag_.extract(tag);
-  if (!ended || --missing_end_answers_[ended.mapped()] > 0) return;
-  missing_end_answers_.erase(ended.mapped());
+  if (!ended || --unconfirmed_end_counts_[ended.mapped()] > 0) return;
+  unconfirmed_end_counts_.erase(ended.mapped());
   handler_.on_subscription_changed(ended.mapped(), {});
 }
 

@@ -23,7 +23,7 @@ class RemoteSubscriptions final : private ReplySink {
  public:
   // `router` and `handler` outlive this object.
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
-      : router_(router), sender_(router, client), handler_(handler) {}
+      : router_(router), subscription_sender_(router, client), handler_(handler) {}
 
   // Registers a subscription. `home` is the database to which the channel belongs (ChannelName::home). It
   // must be the same for all subscriptions that exist at the same time.
@@ -44,7 +44,7 @@ class RemoteSubscriptions final : private ReplySink {
            name_bytes * limits::kKeptCommandCopies;
   }
   std::size_t held_bytes() const {
-    return bytes_for(sender_.backlog().requests, sender_.backlog().argument_bytes);
+    return bytes_for(subscription_sender_.backlog().requests, subscription_sender_.backlog().argument_bytes);
   }
 
  private:
@@ -77,7 +77,7 @@ class RemoteSubscriptions final : private ReplySink {
   Router& router_;
   // Sends the subscriptions to the shards. The client's commands use another Sender, so they do not wait if a
   // subscription's shard is down.
-  Sender sender_;
+  Sender subscription_sender_;
   SubscriptionHandler& handler_;
   Database database_;
   std::unique_ptr<PatternOrder> pattern_order_;  // Null until the first pattern.
@@ -87,7 +87,7 @@ class RemoteSubscriptions final : private ReplySink {
   // Like `id_by_tag_`, for subscriptions after end().
   std::unordered_map<std::uint64_t, std::uint64_t> ending_id_by_tag_;
   // For each ended subscription, the number of shards that have not confirmed its end yet.
-  std::unordered_map<std::uint64_t, std::size_t> missing_end_answers_;
+  std::unordered_map<std::uint64_t, std::size_t> unconfirmed_end_counts_;
   std::uint64_t next_tag_ = 0;
 };
 

@@ -30,21 +30,21 @@ class SendWindow {
   std::uint64_t head() const { return head_; }
   void advance_to(std::uint64_t number) { head_ = std::max(head_, number); }
   // Returns true if the command with this number may be sent now.
-  bool admits(std::uint64_t number) const { return number < head_ + size_; }
+  bool admits(std::uint64_t number) const { return number < head_ + window_size_; }
 
   // Adjusts the window to the latency of these replies. Call this before advancing head() past them.
   void record(const Replies& replies) {
     if (replies.end <= head_) return;
     const auto queued = static_cast<std::int64_t>(replies.end - replies.head_when_sent);
     const auto size = replies.latency <= limits::kLinkQueueTime
-                          ? std::max(size_, 2 * static_cast<std::uint64_t>(queued))
+                          ? std::max(window_size_, 2 * static_cast<std::uint64_t>(queued))
                           : static_cast<std::uint64_t>(queued * limits::kLinkQueueTime / replies.latency);
-    size_ = std::clamp<std::uint64_t>(size, limits::kSendWindowMin, limits::kUpstreamQueueRequestsMax);
+    window_size_ = std::clamp<std::uint64_t>(size, limits::kSendWindowMin, limits::kUpstreamQueueRequestsMax);
   }
 
  private:
-  std::uint64_t head_ = 1;                           // The number of the first command in the server's queue.
-  std::uint64_t size_ = limits::kSendWindowInitial;  // The maximum number of commands in that queue.
+  std::uint64_t head_ = 1;  // The number of the first command in the server's queue.
+  std::uint64_t window_size_ = limits::kSendWindowInitial;  // The maximum number of commands in that queue.
 };
 
 }  // namespace ringhold

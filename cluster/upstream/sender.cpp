@@ -123,7 +123,7 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   request.origin = {this, &sink, tag, next_order_++, tenant_};
   request.attempt.lane = broken("lane-changed-in-flight") ? router_.lanes().choose() : lane_;
   request.stamp = command.stamp;
-  if (request.may_wait()) begin_wait(request, command);
+  if (request.may_wait()) prepare_blocking_request(request, command);
   encode_arguments(request.arguments, command.args);
   if (request.arguments.size() > limits::kMiB) request.delivery.deadline += request.transfer_time();
   backlog_.add(request);
@@ -132,7 +132,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
 
 // The stamps of blocking commands have their own session id. If they used the router's, the shard would have
 // to keep all later replies for as long as a command blocks.
-[[gnu::noinline]] void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
+[[gnu::noinline]] void Sender::prepare_blocking_request(UpstreamRequest& request,
+                                                        const ClientCommand& command) {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   request.stamp = wait_stamp_;
@@ -257,7 +258,7 @@ std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   reserve_memory_ = nullptr;
   std::vector<std::uint64_t> tags;
   if (blocking_requests_.empty()) return tags;
-  if (backlog_.requests != blocking_requests_.size() || !stand_ins_.empty()) cancel_all_but_waits();
+  if (backlog_.requests != blocking_requests_.size() || !stand_ins_.empty()) cancel_non_blocking_commands();
   for (const auto& [tag, request] : blocking_requests_) {
     request->origin.sink = &sink;
     request->delivery.first_check_until = {};
@@ -266,7 +267,7 @@ std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   return tags;
 }
 
-void Sender::cancel_all_but_waits() {
+void Sender::cancel_non_blocking_commands() {
   for (UpstreamRequest* next = backlog_.first; next != nullptr;) {
     UpstreamRequest& request = *std::exchange(next, next->next);
     if (!request.may_wait()) router_.cancel(request);
@@ -316,7 +317,7 @@ void Sender::release_soon() {
 }
 
 // A retry over an unchanged route waits for limits::kRetryPause.
-bool Sender::may_release() const {
+bool Sender::may_send_queue() const {
   const bool pauses =
       backlog_.retries > 0 && backlog_.route_changes == router_.route_state().changes && !may_retry_;
   return !backlog_.queue.empty() && !pauses && may_begin_wave();
@@ -326,7 +327,7 @@ bool Sender::may_release() const {
 // pass, together with the commands that were held behind the failed request.
 void Sender::release() {
   is_release_scheduled_ = false;
-  if (backlog_.is_routing || !may_release()) return;
+  if (backlog_.is_routing || !may_send_queue()) return;
   do {
     needs_another_release_ = may_retry_ = false;
     begin_series_if_due();
@@ -335,7 +336,7 @@ void Sender::release() {
     backlog_.is_routing = true;
     send_wave(backlog_.take_queue());
     backlog_.is_routing = false;
-  } while (needs_another_release_ && may_release());
+  } while (needs_another_release_ && may_send_queue());
   if (on_sent_ && !has_unsent()) on_sent_();
 }
 

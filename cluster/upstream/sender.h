@@ -215,16 +215,16 @@ class Sender {
   void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   // Gives a blocking command its stamp and its time limits.
-  void begin_wait(UpstreamRequest& request, const ClientCommand& command);
+  void prepare_blocking_request(UpstreamRequest& request, const ClientCommand& command);
   // Cancels all commands except the blocking commands.
-  void cancel_all_but_waits();
+  void cancel_non_blocking_commands();
   void become_idle();
   // Switches to a new series() number if end_series() was called and no request is outstanding.
   void begin_series_if_due();
   RecentEffects::Command scope_of(const UpstreamRequest& request) const;
   void release_now_or_soon();
   // Returns true if the queue has commands that may be sent now.
-  bool may_release() const;
+  bool may_send_queue() const;
 
   std::uint64_t client_;
   TenantId tenant_ = kNoTenant;

@@ -19,7 +19,7 @@ namespace ringhold {
 
 SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& command, Hooks hooks)
     : router_(router),
-      sender_(sender),
+      request_sender_(sender),
       hooks_(std::move(hooks)),
       row_(command.row),
       resp_(command.resp),
@@ -28,15 +28,15 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
       is_ending_(!blocks()) {
   encode_arguments(arguments_, command.args);
   args_ = sink_arguments(arguments_.view());
-  commands_ = *PerKeyCommands::parse(row_, args_);
-  keys_.resize(commands_.size());
+  per_key_commands_ = *PerKeyCommands::parse(row_, args_);
+  keys_.resize(per_key_commands_.size());
   // Begin immediately, so that commands which other clients send later do not overtake this command.
   if (hooks_.may_begin()) begin();
 }
 
 void SpreadWait::begin() {
   has_begun_ = true;
-  ask_unasked_keys();
+  watch_unasked_keys();
   proceed();
 }
 
@@ -50,13 +50,13 @@ void SpreadWait::proceed() {
 
 void SpreadWait::end() {
   is_ending_ = true;
-  if (taking_index_) sender_.end_wait(take_tag(*taking_index_));
+  if (popping_key_index_) request_sender_.end_wait(pop_request_tag(*popping_key_index_));
   proceed();
 }
 
 void SpreadWait::leave() {
   if (row_.is_write()) refusal_error_ = timeout_reply(resp_);
-  if (taking_index_) sender_.leave_wait(take_tag(*taking_index_));
+  if (popping_key_index_) request_sender_.leave_wait(pop_request_tag(*popping_key_index_));
   end();
 }
 
@@ -77,25 +77,25 @@ void SpreadWait::refuse(std::string_view error) {
 void SpreadWait::withdraw() {
   guard_.end();
   if (silent_key_timer_ != nullptr) silent_key_timer_->stop();
-  for (std::size_t index = 0; index < keys_.size(); ++index) sender_.cancel_wait(index);
-  for (const auto& [tag, offer] : shard_offers_) sender_.cancel_wait(tag);
+  for (std::size_t index = 0; index < keys_.size(); ++index) request_sender_.cancel_wait(index);
+  for (const auto& [tag, offer] : shard_offers_) request_sender_.cancel_wait(tag);
 }
 
 // --- events and replies from the shards ---
 
 void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
-  if (tag >= first_shard_tag()) {
+  if (tag >= first_multi_key_tag()) {
     on_shard_event(tag, channel, text);
     return proceed();
   }
   if (tag >= keys_.size() || keys_[tag].state > State::kEmpty) return;
-  has_late_offer_ = has_late_offer_ || (keys_[tag].state == State::kEmpty && channel == kKeyIsOffered);
+  has_late_element_ = has_late_element_ || (keys_[tag].state == State::kEmpty && channel == kKeyIsOffered);
   keys_[tag].state = channel == kKeyIsOffered && row_.is_write() ? State::kOffered : State::kEmpty;
   proceed();
 }
 
 void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
-  if (tag >= first_shard_tag()) {
+  if (tag >= first_multi_key_tag()) {
     on_shard_reply(tag, reply);
     return proceed();
   }
@@ -107,14 +107,14 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
   } else {
     has_taken_ = has_taken_ || (is_of_take && !reply.is_error());
     const bool was_empty = key.state == State::kEmpty;
-    keep_reply(key, reply);
+    store_key_reply(key, reply);
     key.was_woken = was_empty;
   }
   proceed();
 }
 
 // Popped elements exist nowhere else, so the reply is kept regardless of its size.
-void SpreadWait::keep_reply(KeyWait& key, const TypedReply& answer) {
+void SpreadWait::store_key_reply(KeyWait& key, const TypedReply& answer) {
   std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
   const std::size_t bytes_max =
@@ -134,23 +134,24 @@ void SpreadWait::advance() {
     if (hooks_.may_begin()) refusal_error_.empty() ? begin() : finish(refusal_error_);
     return;
   }
-  if (taking_index_ && keys_[*taking_index_].state == State::kTaking && !broken("two-offers-accepted"))
+  if (popping_key_index_ && keys_[*popping_key_index_].state == State::kTaking &&
+      !broken("two-offers-accepted"))
     return;
   row_.group == CommandGroup::kStream ? serve_all_streams() : serve_first_key();
 }
 
 void SpreadWait::serve_first_key() {
-  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
+  const std::optional<std::size_t> taken = std::exchange(popping_key_index_, std::nullopt);
   if (taken && keys_[*taken].state == State::kAnswered) return finish(keys_[*taken].reply);
   if (!refusal_error_.empty()) return finish(refusal_error_);
-  if (std::exchange(has_late_offer_, false)) ask_earlier_keys();
+  if (std::exchange(has_late_element_, false)) recheck_earlier_keys();
   end_released_offers();
-  ask_unasked_keys();
+  watch_unasked_keys();
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     const KeyWait& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
     if (key.state == State::kOffered)
-      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : take_from_key(index);
+      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : pop_from_key(index);
     if (key.state == State::kUnanswered && is_worth_awaiting(index)) return;
   }
   continue_waiting();
@@ -159,12 +160,12 @@ void SpreadWait::serve_first_key() {
 // Asks again about the empty keys that come before the first key with an element. A transaction may have
 // pushed to several keys, and its shards need not execute it at the same moment. The new request waits for
 // the transaction's lock.
-void SpreadWait::ask_earlier_keys() {
+void SpreadWait::recheck_earlier_keys() {
   const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
     if (key->state != State::kEmpty) continue;
     if (key->shard_offer == 0) {
-      ask_again(static_cast<std::size_t>(key - keys_.begin()));
+      watch_key_again(static_cast<std::size_t>(key - keys_.begin()));
     } else if (shard_offers_.at(key->shard_offer).is_over) {
       // The shared request stays open, so that its element remains reserved for this client.
       release_key(*key, key->shard_offer, /*needs_own_offer=*/false);
@@ -180,12 +181,12 @@ void SpreadWait::ask_earlier_keys() {
 void SpreadWait::await_duplicate_streams() {
   std::set<std::string_view> woken;
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    if (std::exchange(keys_[index].was_woken, false)) woken.insert(commands_.key(index));
+    if (std::exchange(keys_[index].was_woken, false)) woken.insert(per_key_commands_.key(index));
   }
   for (std::size_t index = 0; index < keys_.size() && !woken.empty(); ++index) {
-    if (keys_[index].state != State::kEmpty || !woken.contains(commands_.key(index))) continue;
+    if (keys_[index].state != State::kEmpty || !woken.contains(per_key_commands_.key(index))) continue;
     mark_asked(keys_[index], 0);
-    if (args_[args_.size() - keys_.size() + index] != "$") ask_again(index);
+    if (args_[args_.size() - keys_.size() + index] != "$") watch_key_again(index);
   }
 }
 
@@ -193,7 +194,7 @@ void SpreadWait::await_duplicate_streams() {
 // the previous read, so that reply must have arrived first.
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_duplicate_streams();
-  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
+  const std::optional<std::size_t> taken = std::exchange(popping_key_index_, std::nullopt);
   if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
     // With NOACK, the entries already taken would be lost, so they are returned. Without NOACK they stay
     // pending, and the error tells the client that there may be more.
@@ -206,14 +207,14 @@ void SpreadWait::serve_all_streams() {
   }
   if (!refusal_error_.empty()) return finish(has_taken_ ? merged_streams() : refusal_error_);
   const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
-  if (offered != keys_.end()) return take_from_key(static_cast<std::size_t>(offered - keys_.begin()));
+  if (offered != keys_.end()) return pop_from_key(static_cast<std::size_t>(offered - keys_.begin()));
   reply_bytes_ > 0 ? finish(merged_streams()) : continue_waiting();
 }
 
 void SpreadWait::continue_waiting() {
   if (is_ending_) return finish(timeout_reply(resp_));
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    if (keys_[index].state == State::kFoundNothing) ask_again(index);
+    if (keys_[index].state == State::kFoundNothing) watch_key_again(index);
   }
   hooks_.waits();
 }
@@ -223,7 +224,7 @@ void SpreadWait::continue_waiting() {
 bool SpreadWait::is_worth_awaiting(std::size_t index) {
   if (!blocks()) return true;
   const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
-  const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
+  const ShardUpstream* upstream = router_.upstream_of(slot_of(per_key_commands_.key(index)));
   if (waited >= limits::kFirstLookTime || (upstream != nullptr && upstream->is_down())) return false;
   if (silent_key_timer_ == nullptr)
     silent_key_timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
@@ -231,10 +232,10 @@ bool SpreadWait::is_worth_awaiting(std::size_t index) {
   return true;
 }
 
-void SpreadWait::ask_about_key(std::size_t index) {
+void SpreadWait::watch_key(std::size_t index) {
   const OfferMode mode = keys_[index].was_checked ? OfferMode::kAgain : OfferMode::kFirst;
   std::vector<std::string_view> args;
-  commands_.append_command(index, args);
+  per_key_commands_.append_command(index, args);
   mark_asked(keys_[index], 0);
   send_offer(index, blocks() ? mode : OfferMode::kLook, std::move(args), index);
 }
@@ -251,35 +252,35 @@ void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::
   const char letter = static_cast<char>(mode);
   const std::string_view shown =
       index == 0 && !std::exchange(is_reported_to_monitor_, true) ? arguments_.view() : "";
-  args.insert(args.begin(), {row.name, commands_.key(index), {&letter, 1}, shown});
+  args.insert(args.begin(), {row.name, per_key_commands_.key(index), {&letter, 1}, shown});
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
   command.fails_if_unreachable = !blocks();
-  sender_.submit(command, *this, tag);
+  request_sender_.submit(command, *this, tag);
 }
 
-void SpreadWait::ask_again(std::size_t index) {
-  sender_.cancel_wait(index);
+void SpreadWait::watch_key_again(std::size_t index) {
+  request_sender_.cancel_wait(index);
   keys_[index].was_checked = true;
-  ask_about_key(index);
+  watch_key(index);
   proceed();
 }
 
-void SpreadWait::take_from_key(std::size_t index) {
+void SpreadWait::pop_from_key(std::size_t index) {
   const bool moves = row_.keys.second_flags != 0;
   const CommandRow& row = command_row(moves ? CommandId::kAtomic : CommandId::kTakeTurn);
-  std::vector<std::string_view> args = {row.name, commands_.key(index)};
-  commands_.append_command(index, args);
+  std::vector<std::string_view> args = {row.name, per_key_commands_.key(index)};
+  per_key_commands_.append_command(index, args);
   keys_[index].state = State::kTaking;
   keys_[index].shard_offer = 0;
-  taking_index_ = index;
+  popping_key_index_ = index;
   ClientCommand command{row, args, resp_, role_};
   command.fails_if_unreachable = !blocks();
-  sender_.submit(command, *this, take_tag(index));
-  if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
+  request_sender_.submit(command, *this, pop_request_tag(index));
+  if (is_ending_ && blocks()) request_sender_.end_wait(pop_request_tag(index));
   // A pop reserves its element itself. A move runs as a transaction, which does not. So for a move, the
   // request that has reserved the element stays open.
-  if (!moves) sender_.cancel_wait(index);
+  if (!moves) request_sender_.cancel_wait(index);
   decline_shard_offers();
 }
 

@@ -98,7 +98,7 @@ class SpreadWait final : private ReplySink {
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
   void on_event_skipped(std::uint64_t tag) override { on_event(tag, kKeyIsOffered, {}); }
   // Stores a shard's reply for one key, until the client can be answered.
-  void keep_reply(KeyWait& key, const TypedReply& answer);
+  void store_key_reply(KeyWait& key, const TypedReply& answer);
 
   void begin();
   // Pops an element, answers the client or keeps waiting, according to the current state of the keys.
@@ -112,31 +112,31 @@ class SpreadWait final : private ReplySink {
   // Returns true if the command should keep waiting for this key's shard before it pops from a later key.
   bool is_worth_awaiting(std::size_t index);
   // Asks the key's shard to report when the key has an element.
-  void ask_about_key(std::size_t index);
+  void watch_key(std::size_t index);
   // Records that the key's shard has been asked. `shard_offer` becomes KeyWait::shard_offer.
   void mark_asked(KeyWait& key, std::uint64_t shard_offer);
   // Asks a shard to report when the command `args` would find an element. `index` is the index of the
   // command's first key.
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   // Cancels the request that watches the key, and sends a new one.
-  void ask_again(std::size_t index);
-  void ask_earlier_keys();
+  void watch_key_again(std::size_t index);
+  void recheck_earlier_keys();
   // Makes the command wait for a second reply if XREAD names a stream twice, and that stream has new entries.
   void await_duplicate_streams();
-  void take_from_key(std::size_t index);
+  void pop_from_key(std::size_t index);
   std::string merged_streams() const;
   void finish(std::string_view reply);
   // Returns the id of the request that pops from the key with this index.
-  std::uint64_t take_tag(std::size_t index) const { return keys_.size() + index; }
+  std::uint64_t pop_request_tag(std::size_t index) const { return keys_.size() + index; }
   bool blocks() const { return row_.has(kBlocking); }
 
   // --- spread_wait_shards.cpp ---
   // Returns the lowest id of a request that watches several keys. Requests for single keys have lower ids.
-  std::uint64_t first_shard_tag() const { return 2 * keys_.size(); }
+  std::uint64_t first_multi_key_tag() const { return 2 * keys_.size(); }
   // Sends requests that watch the keys in the state kUnasked.
-  void ask_unasked_keys();
+  void watch_unasked_keys();
   // Sends one request that watches the keys with these indexes, which all belong to the same shard.
-  void ask_shard(std::vector<std::size_t> indexes);
+  void watch_keys_of_shard(std::vector<std::size_t> indexes);
   // These two functions handle the events and the reply of a request that watches several keys.
   void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
   void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
@@ -151,14 +151,14 @@ class SpreadWait final : private ReplySink {
   void decline_shard_offers();
 
   Router& router_;
-  Sender& sender_;  // Sends this command's requests to the shards of its keys.
+  Sender& request_sender_;  // Sends this command's requests to the shards of its keys.
   Hooks hooks_;
   const CommandRow& row_;
   RespVersion resp_;
   Role role_;
   ByteBuffer arguments_;
   std::vector<std::string_view> args_;
-  PerKeyCommands commands_;  // The client's command, split into one command for each key.
+  PerKeyCommands per_key_commands_;  // The client's command, split into one command for each key.
   std::vector<KeyWait> keys_;
   // The requests that each watch several keys of one shard, keyed by request id.
   std::map<std::uint64_t, ShardOffer> shard_offers_;
@@ -169,7 +169,7 @@ class SpreadWait final : private ReplySink {
   // When the client began to wait, which determines its position in the shards' queues.
   MonoTime began_at_{};
   // The index of the key that was last popped from, until advance() has seen the reply.
-  std::optional<std::size_t> taking_index_;
+  std::optional<std::size_t> popping_key_index_;
   // If this is not empty, no further element is popped, and the client gets this reply instead.
   std::string refusal_error_;
   std::unique_ptr<Timer> silent_key_timer_;  // Runs while an unanswered key is being waited for.
@@ -181,7 +181,7 @@ class SpreadWait final : private ReplySink {
   bool is_ending_ = false;
   bool is_advance_scheduled_ = false;
   // True if a key that was empty has got an element. The keys before that key then have to be checked again.
-  bool has_late_offer_ = false;
+  bool has_late_element_ = false;
   Guard guard_;
 };
 

@@ -13,17 +13,17 @@
 namespace ringhold {
 
 // The keys after a key with an element do not matter, unless the pop from that key finds nothing.
-void SpreadWait::ask_unasked_keys() {
+void SpreadWait::watch_unasked_keys() {
   using ShardKeys = std::pair<const ShardUpstream*, std::vector<std::size_t>>;
   const bool may_share =
       blocks() && row_.group != CommandGroup::kStream && arguments_.size() <= limits::kShardOfferBytesMax;
   std::vector<ShardKeys> shards;
   for (std::size_t index = 0; index < keys_.size() && keys_[index].state != State::kOffered; ++index) {
     if (keys_[index].state != State::kUnasked) continue;
-    const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
+    const ShardUpstream* upstream = router_.upstream_of(slot_of(per_key_commands_.key(index)));
     if (!may_share || keys_[index].needs_own_offer || upstream == nullptr ||
         !upstream->leader_has_level(kLevelOfShardOffers)) {
-      ask_about_key(index);
+      watch_key(index);
       continue;
     }
     auto shard = std::ranges::find(shards, upstream, &ShardKeys::first);
@@ -31,17 +31,17 @@ void SpreadWait::ask_unasked_keys() {
     shard->second.push_back(index);
   }
   for (ShardKeys& shard : shards)
-    shard.second.size() == 1 ? ask_about_key(shard.second.front()) : ask_shard(std::move(shard.second));
+    shard.second.size() == 1 ? watch_key(shard.second.front()) : watch_keys_of_shard(std::move(shard.second));
 }
 
 // The shard needs only the keys and their type, so the simplest pop is sent in place of the client's command.
-void SpreadWait::ask_shard(std::vector<std::size_t> indexes) {
-  const std::uint64_t tag = first_shard_tag() + shard_offers_sent_++;
+void SpreadWait::watch_keys_of_shard(std::vector<std::size_t> indexes) {
+  const std::uint64_t tag = first_multi_key_tag() + shard_offers_sent_++;
   const std::size_t first = indexes.front();
   const CommandId pop = row_.group == CommandGroup::kList ? CommandId::kBlpop : CommandId::kBzpopmin;
   std::vector<std::string_view> args = {command_row(pop).name};
   for (const std::size_t index : indexes) {
-    args.push_back(commands_.key(index));
+    args.push_back(per_key_commands_.key(index));
     mark_asked(keys_[index], tag);
   }
   args.emplace_back("0");
@@ -67,7 +67,7 @@ void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::
   if (event == kKeyIsEmpty) return;
   KeyWait& key = keys_[offer.indexes[at]];
   if (key.shard_offer != tag) return release_keys(tag, /*need_own_offers=*/false);
-  has_late_offer_ = has_late_offer_ || (key.state == State::kEmpty && event == kKeyIsOffered);
+  has_late_element_ = has_late_element_ || (key.state == State::kEmpty && event == kKeyIsOffered);
   key.state = State::kOffered;
   key.was_checked = offer.is_over = true;
 }
@@ -82,7 +82,7 @@ void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
   offer.is_over = true;
   // The command ends at this key at the latest, so the later keys need no answer.
   const auto first = std::ranges::find(keys_, tag, &KeyWait::shard_offer);
-  if (first != keys_.end()) keep_reply(*first, reply);
+  if (first != keys_.end()) store_key_reply(*first, reply);
 }
 
 void SpreadWait::release_key(KeyWait& key, std::uint64_t tag, bool needs_own_offer) {
@@ -103,7 +103,7 @@ void SpreadWait::end_released_offers() {
   for (auto next = shard_offers_.begin(); next != shard_offers_.end();) {
     const auto offer = next++;
     if (!offer->second.indexes.empty()) continue;
-    sender_.cancel_wait(offer->first);
+    request_sender_.cancel_wait(offer->first);
     shard_offers_.erase(offer);
   }
 }

@@ -9,7 +9,7 @@
 namespace ringhold {
 
 WakeupReceipts::WakeupReceipts(Router& router)
-    : sender_(router, /*client=*/0),
+    : receipt_sender_(router, /*client=*/0),
       send_timer_(router.world().scheduler.make_timer([this] { send_receipts(); })) {}
 
 void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes) {
@@ -34,8 +34,8 @@ void WakeupReceipts::send_receipts() {
   for (const auto& [origin, receipt] : std::exchange(receipts_, {})) {
     const std::string_view args[] = {row.name, receipt.key, "", ""};
     const Stamp stamp{origin.first, receipt.sequence, receipt.sequence + 1};
-    sender_.set_tenant(receipt.tenant);
-    sender_.submit({row, args, RespVersion::k2, Role::kClient, stamp, receipt.database}, *this, 0);
+    receipt_sender_.set_tenant(receipt.tenant);
+    receipt_sender_.submit({row, args, RespVersion::k2, Role::kClient, stamp, receipt.database}, *this, 0);
   }
 }
 

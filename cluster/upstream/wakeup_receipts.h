@@ -41,7 +41,7 @@ class WakeupReceipts final : private ReplySink {
   void on_reply(std::uint64_t /*tag*/, const TypedReply& /*reply*/, std::string_view /*arguments*/) override {
   }
 
-  Sender sender_;  // Sends the receipts to the shards.
+  Sender receipt_sender_;  // Sends the receipts to the shards.
   std::unique_ptr<Timer> send_timer_;
   // The receipts that have not been sent yet, keyed by the stamp's session id and the shard's index.
   std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;

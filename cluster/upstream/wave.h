@@ -99,7 +99,7 @@ class AwaitedWrites {
 
 // A summary of one client's unanswered commands, kept up to date during one pass over its queued commands.
 struct Wave {
-  std::uint64_t oldest_write = UINT64_MAX;  // The sequence number of the oldest unanswered write.
+  std::uint64_t oldest_write_order = UINT64_MAX;  // The sequence number of the oldest unanswered write.
   // The writes that pushes have to wait for. Empty unless `has_push` is true.
   AwaitedWrites awaited_writes;
   // The slots and unsharded databases on which a list or stream push must keep waiting. Later commands on
@@ -112,12 +112,12 @@ struct Wave {
   SlotMask chained_slots;
   // For each shard, the stamp of the last chained command (rule 5 of order.h).
   std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
-  std::optional<std::uint64_t> last_chained;  // The sequence number of the last chained command.
+  std::optional<std::uint64_t> last_chained_order;  // The sequence number of the last chained command.
   // The number of commands that this pass has chained.
   std::size_t chained = 0;
   // The number of reads whose replies the shards are asked to store.
   std::size_t kept_read_count = 0;
-  bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
+  bool has_sent_non_publish = false;  // True if any command other than PUBLISH has been sent in this pass.
   // True if the queued commands include a list or stream push that may have to wait for earlier writes.
   bool has_push = false;
   // True if a PUBLISH has had to stay in the queue.
@@ -127,7 +127,7 @@ struct Wave {
 
   bool has_chain() const { return !chain_ends.empty(); }
   void add_write(const UpstreamRequest& request) {
-    if (request.has_writes()) oldest_write = std::min(oldest_write, request.origin.order);
+    if (request.has_writes()) oldest_write_order = std::min(oldest_write_order, request.origin.order);
     if (has_push) awaited_writes.add(request);
   }
   // Adds the slots of the request's reads to `unkept_reads`, unless the shard stores their replies.

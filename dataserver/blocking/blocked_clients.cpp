@@ -77,7 +77,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
     const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
-    return notify_soon();
+    return deliver_outcomes_soon();
   }
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
@@ -90,10 +90,10 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   } else if (command.offer && row.is_write()) {
     offers_->begin(id, command);
   } else {
-    client.runs_as_sent = queues_.queues_of(id).empty() || follows_own_write(id) || row.is_read_only() ||
+    client.runs_as_sent = queues_.queues_of(id).empty() || must_follow_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
-                          reads_history(id) || !error_instead_of_wait(id, row, command.args).empty();
-    if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_idle(id) == 0) {
+                          reads_pending_entries(id) || !error_instead_of_wait(id, row, command.args).empty();
+    if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_claimable(id) == 0) {
       queues_.wake(id);
     } else {
       announce(client);
@@ -115,7 +115,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
   const Stamp stamp = command.offer ? Stamp() : held.stamp;
   // The client may retry before its old connection is known to be broken.
-  if (const auto old = by_session_.find(stamp.session); old != by_session_.end()) {
+  if (const auto old = client_by_session_.find(stamp.session); old != client_by_session_.end()) {
     queues_.is_woken(old->second) ? record_lost_wakeup(clients_.at(old->second).stamp)
                                   : finish(old->second, ReplyStatus::kNotLeader, {});
   }
@@ -147,8 +147,8 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
     min_idle_times_[id] = *read.claims_idle_ms;
     idle_timer_->start(std::chrono::milliseconds(1));
   }
-  by_request_[{&handler, request}] = id;
-  if (stamp.session != 0) by_session_[stamp.session] = id;
+  client_by_request_[{&handler, request}] = id;
+  if (stamp.session != 0) client_by_session_[stamp.session] = id;
   joins_later ? queues_.add_chooser(id, held.since) : queues_.add(id, held.since, std::move(names));
   observe_store();
   return id;
@@ -156,7 +156,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
 
 // Returns true if the command should follow the client's previous write through the log, because the store
 // does not show that write yet. This is not done if the command would overtake other waiting clients.
-bool BlockedClients::follows_own_write(Id id) {
+bool BlockedClients::must_follow_own_write(Id id) {
   if (broken("timeout-before-look")) return false;
   const auto is_written = [&](const QueueName& name) {
     return shard_.follows_write(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
@@ -179,7 +179,7 @@ bool BlockedClients::has_wrong_type(Id id) {
 
 // Returns true if an XREADGROUP asks for the consumer's pending entries. Those are returned immediately, and
 // count as delivered again.
-bool BlockedClients::reads_history(Id id) const {
+bool BlockedClients::reads_pending_entries(Id id) const {
   return std::ranges::any_of(clients_.at(id).after,
                              [](const StreamId& after) { return after != kLastStreamId; });
 }
@@ -211,15 +211,15 @@ bool BlockedClients::may_be_retry(const Stamp& stamp) {
 }
 
 bool BlockedClients::may_have_taken(const Stamp& stamp) {
-  const auto old = by_session_.find(stamp.session);
-  return may_be_retry(stamp) || (old != by_session_.end() && queues_.is_woken(old->second) &&
+  const auto old = client_by_session_.find(stamp.session);
+  return may_be_retry(stamp) || (old != client_by_session_.end() && queues_.is_woken(old->second) &&
                                  clients_.at(old->second).stamp.sequence == stamp.sequence);
 }
 
 void BlockedClients::announce(Client& client) {
   if (!std::exchange(client.is_unannounced, false)) return;
   outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, {}});
-  notify_soon();
+  deliver_outcomes_soon();
 }
 
 // Records that a pop is in flight whose result this server will not deliver to the client.
@@ -254,9 +254,10 @@ void BlockedClients::before_change(const HashedKey& key) {
   const Entry* entry = store_.peek(key);
   if (entry != nullptr && entry->type() != ValueType::kList && entry->type() != ValueType::kZset) return;
   const bool expires = entry != nullptr && entry->has_deadline();
-  if (!expires && expiries_.empty()) return;
+  if (!expires && expiries_before_pop_.empty()) return;
   const NamedKey name{database_of(key.slot), std::string(key.bytes)};
-  expires&& queues_.has_key(name) ? void(expiries_[name] = entry->deadline()) : void(expiries_.erase(name));
+  expires&& queues_.has_key(name) ? void(expiries_before_pop_[name] = entry->deadline())
+                                  : void(expiries_before_pop_.erase(name));
 }
 
 // Wakes XREADGROUP clients whose stream was flushed.
@@ -275,22 +276,22 @@ std::size_t BlockedClients::count_elements(const QueueName& name) {
 }
 
 void BlockedClients::serve_ready_keys() {
-  is_serving_ = true;
+  is_serving_ready_keys_ = true;
   do {
     for (const NamedKey& key : std::exchange(ready_keys_, {})) {
       for (const QueueName& name : queues_.queues_at(key))
-        name.kind == QueueKind::kStreamGroup ? serve_group(name) : serve_queue(name);
+        name.kind == QueueKind::kStreamGroup ? serve_consumer_group(name) : serve_queue(name);
     }
     run_wakeups();
   } while (!ready_keys_.empty());
-  offers_->answer_decided();
+  offers_->send_delayed_first_answers();
   run_wakeups();
-  is_serving_ = false;
+  is_serving_ready_keys_ = false;
 }
 
 void BlockedClients::serve_queue(const QueueName& name) {
   if (broken("wakeup-lost") || queues_.waiting(name).empty()) return;
-  name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
+  name.kind == QueueKind::kStream ? serve_stream_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
 // An element may be reserved for a client with keys in several slots, which may never pop it. So a reserved
@@ -304,7 +305,7 @@ void BlockedClients::serve_new_client(const QueueName& name) {
 }
 
 // Wakes each XREAD client for which the stream has new entries.
-void BlockedClients::serve_readers(const QueueName& name) {
+void BlockedClients::serve_stream_readers(const QueueName& name) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
   std::vector<Id> readers;
   for (const auto& [place, at] : queues_.waiting(name)) {
@@ -318,7 +319,7 @@ void BlockedClients::serve_readers(const QueueName& name) {
 }
 
 // If the group or its stream is gone, all of its clients get an error.
-void BlockedClients::serve_group(const QueueName& name) {
+void BlockedClients::serve_consumer_group(const QueueName& name) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
   const GroupBacklog backlog = group_backlog(store_, key, name.group, shard_.log_time());
   const std::string_view error = backlog.error;
@@ -328,7 +329,7 @@ void BlockedClients::serve_group(const QueueName& name) {
     finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
 }
 
-std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
+std::optional<std::int64_t> BlockedClients::ms_until_claimable(Id id) {
   const auto idle = min_idle_times_.find(id);
   if (idle == min_idle_times_.end()) return std::nullopt;
   std::optional<std::int64_t> soonest;
@@ -345,7 +346,7 @@ void BlockedClients::wake_for_idle_entries() {
   std::chrono::milliseconds next = limits::kIdleEntriesLookInterval;
   std::set<QueueName> served;
   for (const auto& [id, idle] : min_idle_times_) {
-    const auto left = shard_.is_paused() ? std::nullopt : ms_until_idle(id);
+    const auto left = shard_.is_paused() ? std::nullopt : ms_until_claimable(id);
     if (!left) continue;
     next = std::min(next, std::chrono::milliseconds(std::max<std::int64_t>(*left, 1)));
     if (*left == 0 && served.insert(queues_.queues_of(id).front()).second && !queues_.is_woken(id))
@@ -355,8 +356,8 @@ void BlockedClients::wake_for_idle_entries() {
   if (!shard_.is_paused()) run_wakeups();
 }
 
-void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
-                                Database database) {
+void BlockedClients::wake_for_pushes_of(const CommandRow& row, std::span<const std::string_view> args,
+                                        Database database) {
   if (broken("wakeup-lost")) return;
   const auto wake_for_key = [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
@@ -429,7 +430,8 @@ bool BlockedClients::defer_if_locked(Id id) {
   Client& client = clients_.at(id);
   // The log checks for a recorded reply before it checks for locks. If there is no such reply, it refuses the
   // wake-up.
-  client.bypasses_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
+  client.bypasses_lock =
+      !client.found_no_recorded_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
   if (client.bypasses_lock) return false;
   queues_.requeue(id);
   for (const QueueName& name : queues_.queues_of(id)) deferred_by_lock_[slot].keys.insert(name.key);
@@ -486,9 +488,9 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   call.stamp = &stamp;
   // The element is already in the store, for example after a transaction across shards. All reads of the slot
   // must follow this wake-up, so that none sees the element.
-  if (is_serving_ && !row.is_read_only() && !shard_.is_running_ahead()) call.sender = kAllSenders;
+  if (is_serving_ready_keys_ && !row.is_read_only() && !shard_.is_running_ahead()) call.sender = kAllSenders;
   dispatcher_.submit_wakeup(call, *this, wakeup_tag(id, client.round));
-  wake_after(row, args, database);
+  wake_for_pushes_of(row, args, database);
 }
 
 void BlockedClients::record_take(Id id, std::string_view reply) {
@@ -496,7 +498,7 @@ void BlockedClients::record_take(Id id, std::string_view reply) {
   if (stamp.session == 0 || is_nothing(reply) || reply.starts_with('-')) return;
   RecentTakes::Expiries expiries;
   for (const QueueName& name : queues_.queues_of(id)) {
-    if (const auto found = expiries_.find(name.key); found != expiries_.end())
+    if (const auto found = expiries_before_pop_.find(name.key); found != expiries_before_pop_.end())
       expiries.emplace_back(RecentTakes::hash_of(name.key.name), found->second);
   }
   takes_.add(stamp, clients_.at(id).wakeup, std::move(expiries),
@@ -520,7 +522,7 @@ void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
 
 void BlockedClients::end_execution(Client& client) {
   if (std::exchange(client.wakeup, 0) == 0 || --executing_count_ > 0) return;
-  expiries_.clear();
+  expiries_before_pop_.clear();
   observe_store();
 }
 
@@ -543,8 +545,8 @@ void BlockedClients::finish_wakeup(Id id, CommandEnd end, std::string_view text)
   const std::vector<QueueName> names = queues_.queues_of(id);
   queues_.requeue(id);
   if (std::exchange(client.bypasses_lock, false)) {
-    client.has_no_reply = end == CommandEnd::kDone && text == encode_error(kSlotIsLocked);
-    if (client.has_no_reply) {
+    client.found_no_recorded_reply = end == CommandEnd::kDone && text == encode_error(kSlotIsLocked);
+    if (client.found_no_recorded_reply) {
       queues_.wake(id);
       return run_wakeups();
     }
@@ -571,19 +573,20 @@ void BlockedClients::finish_wakeup(Id id, CommandEnd end, std::string_view text)
 // --- the end of a wait ---
 
 void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) {
-  const auto found = by_request_.find({&handler, request});
-  if (found == by_request_.end() || broken("popped-for-the-gone")) return;
+  const auto found = client_by_request_.find({&handler, request});
+  if (found == client_by_request_.end() || broken("popped-for-the-gone")) return;
   Client& client = clients_.at(found->second);
   client.is_cancelled = true;
-  if (!has_pending_take(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
+  if (!has_pop_in_progress(found->second))
+    finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
 }
 
 std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
   std::size_t woken = 0;
-  for (auto next = by_request_.lower_bound({&handler, 0});
-       next != by_request_.end() && next->first.first == &handler;) {
+  for (auto next = client_by_request_.lower_bound({&handler, 0});
+       next != client_by_request_.end() && next->first.first == &handler;) {
     const Id id = (next++)->second;
-    if (has_pending_take(id)) {
+    if (has_pop_in_progress(id)) {
       ++woken;
     } else {
       finish(id, ReplyStatus::kNotLeader, {});
@@ -598,8 +601,9 @@ std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
 
 void BlockedClients::forget(HeldRequestHandler& handler) {
   release(handler);
-  for (auto next = by_request_.lower_bound({&handler, 0});
-       next != by_request_.end() && next->first.first == &handler; next = by_request_.erase(next)) {
+  for (auto next = client_by_request_.lower_bound({&handler, 0});
+       next != client_by_request_.end() && next->first.first == &handler;
+       next = client_by_request_.erase(next)) {
     Client& woken = clients_.at(next->second);
     woken.handler = nullptr;
     record_lost_wakeup(woken.stamp);
@@ -608,20 +612,21 @@ void BlockedClients::forget(HeldRequestHandler& handler) {
 }
 
 void BlockedClients::on_ownership_changed() {
-  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(is_check_scheduled_, true)) return;
+  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(is_ownership_check_scheduled_, true))
+    return;
   world_.scheduler.defer(guard_.wrap([this] {
-    is_check_scheduled_ = false;
-    return_unserved();
+    is_ownership_check_scheduled_ = false;
+    send_back_unserved_clients();
   }));
 }
 
 // Sends back the blocked commands whose keys this server no longer serves. A client whose command is already
 // being executed gets the outcome of that execution instead.
-void BlockedClients::return_unserved() {
+void BlockedClients::send_back_unserved_clients() {
   const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
-    if (has_pending_take(id)) continue;
+    if (has_pop_in_progress(id)) continue;
     if (leads && client.is_shard_offer) {
       // The sender then divides the keys among the shards again.
       if (!offers_->owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
@@ -635,32 +640,32 @@ void BlockedClients::return_unserved() {
   }
 }
 
-// Precondition: !has_pending_take(id)
+// Precondition: !has_pop_in_progress(id)
 void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
   if (client.has_claim) offers_->end_claim(id);
-  const bool has_key_records = !expiries_.empty() || !incoming_entries_.empty();
+  const bool has_key_records = !expiries_before_pop_.empty() || !incoming_entries_.empty();
   const std::vector<QueueName> names = has_key_records ? queues_.queues_of(id) : std::vector<QueueName>();
   queues_.remove(id);
   for (const QueueName& name : names) {
     if (queues_.has_key(name.key)) continue;
-    expiries_.erase(name.key);
+    expiries_before_pop_.erase(name.key);
     incoming_entries_.erase(name.key);
   }
   min_idle_times_.erase(id);
   if (client.handler != nullptr) {
-    by_request_.erase({client.handler, client.request});
+    client_by_request_.erase({client.handler, client.request});
     outcomes_.push_back({client.handler, client.request, status, std::string(reply)});
     outcome_bytes_ += reply.size();
-    notify_soon();
+    deliver_outcomes_soon();
   }
-  if (const auto session = by_session_.find(client.stamp.session);
-      session != by_session_.end() && session->second == id)
-    by_session_.erase(session);
+  if (const auto session = client_by_session_.find(client.stamp.session);
+      session != client_by_session_.end() && session->second == id)
+    client_by_session_.erase(session);
   observe_store();
 }
 
-void BlockedClients::notify_soon() {
+void BlockedClients::deliver_outcomes_soon() {
   if (outcomes_.size() > 1) return;
   world_.scheduler.defer([this, life = guard_.watch()] {
     // A handler may add requests, close its connection or end the server.

@@ -76,10 +76,10 @@ class BlockedClients final : public HeldRequests,
   void wake_readers() override;
   // Submits the pops of blocked clients for the elements that the command adds, directly after the command.
   void on_submitted(const Call& call) override {
-    if (!call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
+    if (!call.row->is_read_only()) wake_for_pushes_of(*call.row, call.args, call.database);
   }
   void on_executed() override {
-    if ((!ready_keys_.empty() || queues_.has_next_woken()) && !is_serving_) serve_ready_keys();
+    if ((!ready_keys_.empty() || queues_.has_next_woken()) && !is_serving_ready_keys_) serve_ready_keys();
   }
   void on_leader_changed() override { on_ownership_changed(); }
   void on_ownership_changed() override;
@@ -116,7 +116,8 @@ class BlockedClients final : public HeldRequests,
     // True if the current execution only fetches the reply to an earlier execution, and so need not wait for
     // a lock.
     bool bypasses_lock = false;
-    bool has_no_reply = false;  // True if the last execution that bypassed a lock found no recorded reply.
+    // True if the last execution that bypassed a lock found no recorded reply.
+    bool found_no_recorded_reply = false;
     // How often the command has run in an uncommitted batch and found no element. This number tells the
     // result of the current execution from the results of those executions.
     std::uint16_t round = 0;
@@ -160,11 +161,11 @@ class BlockedClients final : public HeldRequests,
 
   Id enqueue(const WaitingCommand& command, const HeldRequest& held, HeldRequestHandler& handler,
              std::uint64_t request);
-  bool follows_own_write(Id id);
+  bool must_follow_own_write(Id id);
   // Returns true if one of the client's keys holds a value of the wrong type.
   bool has_wrong_type(Id id);
   // Returns true if the command is an XREADGROUP that asks for its consumer's pending entries.
-  bool reads_history(Id id) const;
+  bool reads_pending_entries(Id id) const;
   // Returns the error that the command gets instead of waiting, or an empty string. Does not check for a
   // wrong type.
   std::string error_instead_of_wait(Id id, const CommandRow& row, std::span<const std::string_view> args);
@@ -178,17 +179,17 @@ class BlockedClients final : public HeldRequests,
   // Like serve_queue(), for a queue that a client has just joined.
   void serve_new_client(const QueueName& name);
   // Wakes each XREAD client of the queue for which the stream has new entries.
-  void serve_readers(const QueueName& name);
+  void serve_stream_readers(const QueueName& name);
   // Like serve_queue(), for XREADGROUP clients. They get an error if their consumer group no longer exists.
-  void serve_group(const QueueName& name);
+  void serve_consumer_group(const QueueName& name);
   // Returns the time until a pending entry can be claimed, or nullopt if no entry is pending. This is for
   // XREADGROUP with CLAIM, whose entries become available without any command.
-  std::optional<std::int64_t> ms_until_idle(Id id);
+  std::optional<std::int64_t> ms_until_claimable(Id id);
   // Wakes the XREADGROUP clients with CLAIM for which a pending entry has been idle long enough.
   void wake_for_idle_entries();
   // Wakes the clients of the keys that a submitted command pushes to, so that their pops follow it in the
   // log.
-  void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
+  void wake_for_pushes_of(const CommandRow& row, std::span<const std::string_view> args, Database database);
   // Executes the commands of the woken clients.
   void run_wakeups();
   // Returns true if the woken client's slot is locked. In that case the client goes back to waiting, and is
@@ -203,12 +204,12 @@ class BlockedClients final : public HeldRequests,
   // Records in `takes_` that elements have been popped for the client.
   void record_take(Id id, std::string_view reply);
   // Returns true if a pop for the client may be in progress, so that the client has to wait for the outcome.
-  bool has_pending_take(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
+  bool has_pop_in_progress(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
   // Sends back the blocked commands whose keys this server no longer serves.
-  void return_unserved();
+  void send_back_unserved_clients();
   void finish(Id id, ReplyStatus status, std::string_view reply);
   // Schedules a callback that passes `outcomes_` to the clients' connections.
-  void notify_soon();
+  void deliver_outcomes_soon();
   // Subscribes to those events of the store that the current clients need, and to no others.
   void observe_store();
 
@@ -221,12 +222,12 @@ class BlockedClients final : public HeldRequests,
   std::size_t executing_count_ = 0;  // The number of woken clients whose commands are being executed.
   // The expiry time of each key before a blocked client popped from it. The key regains this expiry time if
   // the elements are put back.
-  std::map<NamedKey, UnixMs> expiries_;
+  std::map<NamedKey, UnixMs> expiries_before_pop_;
   std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
   Id next_id_ = 1;
-  std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
-  std::map<std::uint64_t, Id> by_session_;  // Keyed by the session id in the client's stamp.
-  std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
+  std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> client_by_request_;
+  std::map<std::uint64_t, Id> client_by_session_;  // Keyed by the session id in the client's stamp.
+  std::vector<NamedKey> ready_keys_;               // Keys that have waiting clients and new elements.
   // For each stream with waiting clients, the number of new entries that are on their way through the log.
   IncomingEntries incoming_entries_;
   // The woken clients and the keys that wait for each locked slot.
@@ -248,11 +249,11 @@ class BlockedClients final : public HeldRequests,
   std::unique_ptr<Timer> idle_timer_;
   bool is_running_wakeups_ = false;
   // True while serve_ready_keys() is running.
-  bool is_serving_ = false;
+  bool is_serving_ready_keys_ = false;
   // True if a call of serve_ready_keys() is scheduled.
   bool is_serve_scheduled_ = false;
-  // True if a call of return_unserved() is scheduled.
-  bool is_check_scheduled_ = false;
+  // True if a call of send_back_unserved_clients() is scheduled.
+  bool is_ownership_check_scheduled_ = false;
   Guard guard_;
 };
 

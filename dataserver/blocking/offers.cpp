@@ -18,7 +18,7 @@ BlockedClients::Offers::Offers(BlockedClients& blocked)
       shard_(blocked.shard_),
       queues_(blocked.queues_),
       clients_(blocked.clients_),
-      claims_timer_(blocked.world_.scheduler.make_timer([this] { end_old_claims(); })) {}
+      claims_timer_(blocked.world_.scheduler.make_timer([this] { end_expired_claims(); })) {}
 
 void BlockedClients::Offers::begin(Id id, const WaitingCommand& command) {
   Client& client = clients_.at(id);
@@ -35,7 +35,8 @@ void BlockedClients::Offers::begin(Id id, const WaitingCommand& command) {
   // uncommitted writes, only the pop itself can tell whether there is an element.
   const bool may_find =
       client.is_one_shot && (blocked_.count_elements(name) > 0 || shard_.batch_ahead() != 0);
-  if (may_find || blocked_.reads_history(id) || blocked_.ms_until_idle(id) == 0) return queues_.wake(id);
+  if (may_find || blocked_.reads_pending_entries(id) || blocked_.ms_until_claimable(id) == 0)
+    return queues_.wake(id);
   if (client.is_one_shot) return blocked_.finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   blocked_.serve_queue(name);
   if (queues_.is_woken(id)) return;
@@ -60,7 +61,7 @@ void BlockedClients::Offers::report_empty(Id id) {
   if (std::exchange(client.owes_first_answer, false)) send_event(client, kKeyIsEmpty);
 }
 
-void BlockedClients::Offers::answer_decided() {
+void BlockedClients::Offers::send_delayed_first_answers() {
   for (const Id id : std::exchange(ready_for_first_answer_, {})) {
     if (!clients_.contains(id) || queues_.is_woken(id)) continue;
     clients_.at(id).is_shard_offer ? check_later_keys(id) : report_empty(id);
@@ -74,7 +75,7 @@ std::size_t BlockedClients::Offers::claims_on(const QueueName& name) const {
 
 void BlockedClients::Offers::send_event(const Client& client, std::string_view event, std::string text) {
   blocked_.outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, std::move(text), event});
-  blocked_.notify_soon();
+  blocked_.deliver_outcomes_soon();
 }
 
 void BlockedClients::Offers::end_claim(Id id) {
@@ -90,7 +91,7 @@ void BlockedClients::Offers::end_claim(Id id) {
 
 // Ends the reservations that have timed out. The client's proxy or server may still pop the element, unless
 // another client is faster.
-void BlockedClients::Offers::end_old_claims() {
+void BlockedClients::Offers::end_expired_claims() {
   const MonoTime now = blocked_.world_.clock.turn_time();
   for (; !claim_deadlines_.empty() && claim_deadlines_.front().first <= now; claim_deadlines_.pop_front()) {
     const auto client = clients_.find(claim_deadlines_.front().second);

@@ -33,7 +33,7 @@ class BlockedClients::Offers {
   // A new client cannot be told that its key is empty while the key's elements are reserved for other
   // clients. This function answers those new clients once a reservation has ended. Call it after the keys
   // with new elements have been served.
-  void answer_decided();
+  void send_delayed_first_answers();
   // Call this when a transaction across shards has released its locks.
   void on_unlocked() { first_id_after_locks_ = blocked_.next_id_; }
 
@@ -53,7 +53,7 @@ class BlockedClients::Offers {
   };
 
   void send_event(const Client& client, std::string_view event, std::string text = {});
-  void end_old_claims();
+  void end_expired_claims();
   // Adds the client to the queues of its keys, in order, until a key has an element for the client.
   void check_keys(Id id, const WaitingCommand& command);
   // Adds the client to the queue of one key. Returns true if the next key should be examined too. Returns
@@ -71,7 +71,7 @@ class BlockedClients::Offers {
   // The end time and the client of each reservation of an element, in ascending order.
   std::deque<std::pair<MonoTime, Id>> claim_deadlines_;
   std::map<QueueName, Claims> claims_by_queue_;
-  // The clients that waited for another client's reservation, which has now ended. answer_decided() tells
+  // The clients that waited for another client's reservation, which has now ended. send_delayed_first_answers() tells
   // them whether their key has an element.
   std::vector<Id> ready_for_first_answer_;
   std::unique_ptr<Timer> claims_timer_;

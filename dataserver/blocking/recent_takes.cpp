@@ -26,10 +26,10 @@ std::size_t end_bytes(const std::pair<NamedKey, std::string>& end) {
 }  // namespace
 
 RecentTakes::RecentTakes(const World& world)
-    : world_(world), expiry_timer_(world.scheduler.make_timer([this] { forget_old(); })) {}
+    : world_(world), expiry_timer_(world.scheduler.make_timer([this] { forget_expired_pops(); })) {}
 
 void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply) {
-  if (const auto earlier = by_session_.find(stamp.session); earlier != by_session_.end()) {
+  if (const auto earlier = pop_by_session_.find(stamp.session); earlier != pop_by_session_.end()) {
     if (earlier->second->stamp.sequence == stamp.sequence) return;  // This is a repeated reply.
     forget(earlier->second);
   }
@@ -37,13 +37,13 @@ void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expirie
   Take take{stamp, number, world_.clock.turn_time(), std::move(expiries), {}, {}};
   if (!reply.empty()) take.reply = reply.size() <= limits::kRecentTakeBytesMax / 2 ? reply : "";
   reply_bytes_ += take.reply ? take.reply->size() : 0;
-  by_session_[stamp.session] = takes_.insert(takes_.end(), std::move(take));
-  if (reply_bytes_ > limits::kRecentTakeBytesMax) drop_replies();
+  pop_by_session_[stamp.session] = takes_.insert(takes_.end(), std::move(take));
+  if (reply_bytes_ > limits::kRecentTakeBytesMax) drop_oldest_replies();
   if (!expiry_timer_->active()) expiry_timer_->start(limits::kTurnKnownFor);
 }
 
 // Frees half of the allowed memory, so that the list rarely has to be traversed.
-void RecentTakes::drop_replies() {
+void RecentTakes::drop_oldest_replies() {
   for (Take& take : takes_) {
     if (reply_bytes_ <= limits::kRecentTakeBytesMax / 2) return;
     if (take.reply) reply_bytes_ -= std::exchange(*take.reply, {}).size();
@@ -51,8 +51,8 @@ void RecentTakes::drop_replies() {
 }
 
 std::optional<std::string_view> RecentTakes::reply_to(const Stamp& stamp) const {
-  const auto found = by_session_.find(stamp.session);
-  if (found == by_session_.end() || found->second->stamp.sequence != stamp.sequence) return std::nullopt;
+  const auto found = pop_by_session_.find(stamp.session);
+  if (found == pop_by_session_.end() || found->second->stamp.sequence != stamp.sequence) return std::nullopt;
   return found->second->reply;
 }
 
@@ -62,14 +62,15 @@ std::vector<std::string> RecentTakes::extra_put_back_arguments(std::span<const s
   const std::size_t first = kPutBackKeyCountAt + (args[kPutBackKeyCountAt] == "1" ? 2 : 3);
   if (args.size() <= first + kPutBackItemsAt) return {};
   const auto items = args.subspan(first + kPutBackItemsAt);
-  const auto found = by_session_.find(parse_uint64(args[first + kPutBackSessionAt]).value_or(0));
-  if (found == by_session_.end() || parse_uint64(args[first + kPutBackCountAt]) != items.size()) return {};
+  const auto found = pop_by_session_.find(parse_uint64(args[first + kPutBackSessionAt]).value_or(0));
+  if (found == pop_by_session_.end() || parse_uint64(args[first + kPutBackCountAt]) != items.size())
+    return {};
   Take& take = *found->second;
   const KeySide end(NamedKey{database, std::string(args[1])}, args[first + kPutBackSideAt]);
   const auto expiry = std::ranges::find(take.expiries, hash_of(args[1]), &Expiries::value_type::first);
   std::vector<std::string> added = {std::to_string(expiry == take.expiries.end() ? 0 : expiry->second)};
   if (end.second != "LEFT" && end.second != "RIGHT") return added;
-  if (!std::exchange(take.is_returned, true)) record_return(take, end, items);
+  if (!std::exchange(take.is_returned, true)) record_put_back(take, end, items);
   const auto returned = returned_.find(end);
   if (returned == returned_.end()) return added;
   // The oldest entries have probably been delivered by now, so they are left out first.
@@ -84,7 +85,8 @@ std::vector<std::string> RecentTakes::extra_put_back_arguments(std::span<const s
   return added;
 }
 
-void RecentTakes::record_return(Take& take, const KeySide& end, std::span<const std::string_view> elements) {
+void RecentTakes::record_put_back(Take& take, const KeySide& end,
+                                  std::span<const std::string_view> elements) {
   // If elements were put back, and then taken for another client that has also left, they keep their original
   // position.
   if (const auto returned = returned_.find(end); returned != returned_.end()) {
@@ -116,11 +118,11 @@ void RecentTakes::forget(Takes::iterator take) {
         end_bytes(returned->first) + bytes_of(returned->second.extract(take->number).mapped().elements);
     if (returned->second.empty()) returned_.erase(returned);
   }
-  by_session_.erase(take->stamp.session);
+  pop_by_session_.erase(take->stamp.session);
   takes_.erase(take);
 }
 
-void RecentTakes::forget_old() {
+void RecentTakes::forget_expired_pops() {
   const MonoTime now = world_.clock.turn_time();
   while (!takes_.empty() && takes_.front().at + limits::kTurnKnownFor <= now) forget(takes_.begin());
   if (!takes_.empty()) expiry_timer_->start(std::chrono::seconds(1));

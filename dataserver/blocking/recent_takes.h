@@ -74,17 +74,17 @@ class RecentTakes {
   using Takes = std::list<Take>;
 
   // Records in `returned_` that the elements of a pop have been put back.
-  void record_return(Take& take, const KeySide& end, std::span<const std::string_view> elements);
+  void record_put_back(Take& take, const KeySide& end, std::span<const std::string_view> elements);
   void forget(Takes::iterator take);
-  void forget_old();
+  void forget_expired_pops();
   // Drops the oldest stored replies, until they use at most half of their memory limit.
-  void drop_replies();
+  void drop_oldest_replies();
 
   World world_;
   std::unique_ptr<Timer> expiry_timer_;
   Takes takes_;  // Oldest first.
   // The last pop of each client, keyed by the session id in its stamp.
-  std::unordered_map<std::uint64_t, Takes::iterator> by_session_;
+  std::unordered_map<std::uint64_t, Takes::iterator> pop_by_session_;
   // The elements that have been put back, keyed by list end and then by the number of their pop.
   std::map<KeySide, std::map<std::uint64_t, ReturnedElements>> returned_;
   std::uint64_t last_number_ = 0;

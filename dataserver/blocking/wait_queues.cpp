@@ -7,7 +7,7 @@ namespace ringhold {
 void WaitQueues::add(Id id, UnixMs since, std::vector<QueueName> names) {
   Client& client = clients_[id] = {.since = since, .names = std::move(names)};
   client.memberships.reserve(client.names.size());
-  for (const QueueName& name : client.names) enter(id, client, name);
+  for (const QueueName& name : client.names) enter_queue(id, client, name);
 }
 
 void WaitQueues::add_chooser(Id id, UnixMs since) {
@@ -22,12 +22,12 @@ void WaitQueues::reserve(Id id, std::size_t count) {
 
 bool WaitQueues::join(Id id, const QueueName& name) {
   Client& client = clients_.at(id);
-  if (!enter(id, client, name)) return false;
+  if (!enter_queue(id, client, name)) return false;
   client.names.push_back(name);
   return true;
 }
 
-bool WaitQueues::enter(Id id, Client& client, const QueueName& name) {
+bool WaitQueues::enter_queue(Id id, Client& client, const QueueName& name) {
   const auto queue = queues_.try_emplace(name).first;
   Waiting& others = queue->second.waiting;
   const auto position =
@@ -39,7 +39,7 @@ bool WaitQueues::enter(Id id, Client& client, const QueueName& name) {
   return true;
 }
 
-void WaitQueues::leave(const Membership& membership) {
+void WaitQueues::leave_queue(const Membership& membership) {
   if (--membership.queue->second.clients == 0) queues_.erase(membership.queue);
 }
 
@@ -53,7 +53,7 @@ void WaitQueues::stop_waiting_from(Client& client, std::size_t index) {
 void WaitQueues::remove(Id id) {
   Client& client = clients_.at(id);
   stop_waiting_from(client, 0);
-  for (const Membership& membership : client.memberships) leave(membership);
+  for (const Membership& membership : client.memberships) leave_queue(membership);
   clients_.erase(id);
 }
 
@@ -132,7 +132,7 @@ void WaitQueues::keep_only_chosen(Id id) {
   const Membership kept = client.memberships[client.waiting_queue_count];
   stop_waiting_from(client, 0);
   for (const Membership& membership : client.memberships) {
-    if (membership.queue != kept.queue) leave(membership);
+    if (membership.queue != kept.queue) leave_queue(membership);
   }
   client.memberships.assign(1, kept);
   client.names.assign(1, kept.queue->first);

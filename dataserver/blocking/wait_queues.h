@@ -111,9 +111,9 @@ class WaitQueues {
     bool has_released_claims = false;  // True if release_claims() has been called since the client was woken.
   };
   // Adds the client to one queue. Returns false if the client is already in that queue.
-  bool enter(Id id, Client& client, const QueueName& name);
+  bool enter_queue(Id id, Client& client, const QueueName& name);
   // Removes a client from a queue's count, and deletes the queue if that was its last client.
-  void leave(const Membership& membership);
+  void leave_queue(const Membership& membership);
   // Takes the client out of the waiting lists of its queues, from the queue number `index` on.
   static void stop_waiting_from(Client& client, std::size_t index);
   // Wakes the first client of `queue`. A less preferred queue may have woken that client already. In that

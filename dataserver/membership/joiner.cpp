@@ -200,7 +200,7 @@ void Joiner::on_election() {
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
               replica()->leadership().term);
   }
-  if (on_transferred_ && !replica()->leads()) std::exchange(on_transferred_, nullptr)();
+  if (on_leadership_transferred_ && !replica()->leads()) std::exchange(on_leadership_transferred_, nullptr)();
   if (first_topology_ && replica()->leads()) write_first_topology();
 }
 
@@ -240,15 +240,16 @@ void Joiner::tick() {
   const MonoTime now = world_.clock.turn_time();
   if (!has_identity_ || now < next_check_at_) return;
   next_check_at_ = now + limits::kJoinInterval;
-  if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
-  watch_directory();
+  if (on_leadership_transferred_ && now >= transfer_deadline_)
+    std::exchange(on_leadership_transferred_, nullptr)();
+  check_directory_exists();
   if (replica() == nullptr) {
     apply_new_topology();
     if (replica() == nullptr && !join_address_.empty()) connect_to_members();
     return;
   }
   if (replica()->core() == nullptr) return;
-  watch_leader(now);
+  warn_if_leaderless(now);
   // --join counts as an invitation while the log is empty.
   is_invited_ = !has_joined() && (is_invited_ || replica()->core()->membership().empty() || is_joining());
   if (!is_member() && should_rejoin() && !placement_.is_misplaced()) {
@@ -263,7 +264,7 @@ void Joiner::tick() {
 // Detects that the data directory was deleted. Nothing else would notice, because open files can still be
 // written. The server stops, since no majority may rely on these files. But the only replica of a shard keeps
 // running, because its memory holds the last copy of the keys.
-void Joiner::watch_directory() {
+void Joiner::check_directory_exists() {
   if (shard_.has_lost_directory() || world_.disk.file_exists(raft_io::identity_path(directory_))) return;
   shard_.lose_directory();
   const raft::Core* core = replica() != nullptr ? replica()->core() : nullptr;
@@ -312,7 +313,7 @@ void Joiner::report_waits(WaitReport& waits) const {
 }
 
 // The warning names the voters, because servers.json may not list them any more.
-void Joiner::watch_leader(MonoTime now) {
+void Joiner::warn_if_leaderless(MonoTime now) {
   if (!is_member() || !replica()->leadership().leader.empty()) {
     leaderless_since_.reset();
     is_leaderless_logged_ = false;
@@ -429,7 +430,7 @@ void Joiner::transfer_leadership(std::function<void()> done) {
                      replica()->core()->membership().voters() > 1 &&
                      replica()->transfer(std::nullopt).empty();
   if (!asked || !replica()->leads()) return done();
-  on_transferred_ = std::move(done);
+  on_leadership_transferred_ = std::move(done);
   transfer_deadline_ = world_.clock.turn_time() + limits::kHandOverPatience;
 }
 

@@ -71,10 +71,10 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   void connect_to_members();
   void ask_to_join();
   // Logs a warning if the shard has had no leader for a long time.
-  void watch_leader(MonoTime now);
+  void warn_if_leaderless(MonoTime now);
   // Stops the server if its data directory has been deleted. The only replica of a shard refuses writes
   // instead.
-  void watch_directory();
+  void check_directory_exists();
   // Returns true if the shard's Raft membership lists this replica at its current address.
   bool is_member() const;
   // Returns true if the log entry that adds this replica has arrived, but has not been applied yet.
@@ -117,8 +117,8 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   };
   std::optional<FirstTopology> first_topology_;
   // The callback of transfer_leadership(), or null if no transfer is in progress.
-  std::function<void()> on_transferred_;
-  // When `on_transferred_` is called even if this replica is still the leader.
+  std::function<void()> on_leadership_transferred_;
+  // When `on_leadership_transferred_` is called even if this replica is still the leader.
   MonoTime transfer_deadline_{};
   Guard guard_;
 };

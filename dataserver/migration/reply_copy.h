@@ -34,7 +34,7 @@ class ReplyCopy {
   std::string next(std::size_t bytes_max);
   // Returns an estimate of the number of bytes that are left to send.
   std::size_t bytes_left() const;
-  bool is_done() const { return !pass_ && sent_change_ >= newest_change(); }
+  bool is_done() const { return !pass_ && last_sent_change_ >= last_change_to_send(); }
 
  private:
   // The position of one scan over all recorded replies.
@@ -45,7 +45,7 @@ class ReplyCopy {
   };
 
   // Returns the number of the last change to the records that has to be sent.
-  std::uint64_t newest_change() const {
+  std::uint64_t last_change_to_send() const {
     return last_change_before_fence_.value_or(records_.committed_changes());
   }
   // Continues the current scan. Adds records to `piece`, and their size to `bytes`. Returns false if the
@@ -57,7 +57,7 @@ class ReplyCopy {
   SlotSet slots_;
   ReleaseLevel target_level_;
   // ReplyRecords numbers its changes. All changes up to this number have been sent.
-  std::uint64_t sent_change_ = 0;
+  std::uint64_t last_sent_change_ = 0;
   std::optional<Pass> pass_;  // The scan in progress, or nullopt if there is none.
   // The number of the last change before the slots were frozen. Nullopt until then.
   std::optional<std::uint64_t> last_change_before_fence_;

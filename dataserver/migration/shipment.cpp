@@ -37,9 +37,9 @@ Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
     : shard_(shard),
       slots_(slots),
       target_level_(target),
-      keys_(shard.store(), slots),
-      replies_(shard.state().records(), slots, target) {
-  keys_.set_target_level(target);
+      key_copy_(shard.store(), slots),
+      reply_copy_(shard.state().records(), slots, target) {
+  key_copy_.set_target_level(target);
 }
 
 bool Shipment::target_accepts_early_replies() const {
@@ -53,7 +53,7 @@ Shipment::Step Shipment::next(bool is_fenced) {
   last_step_bytes_ = 0;
   std::size_t pieces = step_size_.pieces();
   if (is_fenced) {
-    replies_.on_fence();
+    reply_copy_.on_fence();
     // A single message must carry everything that was left when the slots were frozen, even if its pieces are
     // not full.
     const std::size_t little =
@@ -61,17 +61,17 @@ Shipment::Step Shipment::next(bool is_fenced) {
     pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
   take_keys(step, target_level_ >= kLevelOfRepliesAhead ? pieces : 1);
-  if (!keys_.has_scanned_all()) {
+  if (!key_copy_.has_scanned_all()) {
     rounds_ = 0;
     return step;
   }
   if (target_accepts_early_replies()) {
-    step.replies = replies_.next(pieces * limits::move_piece_bytes);
-  } else if (is_fenced && keys_.is_done()) {
-    step.replies = replies_.next(std::numeric_limits<std::size_t>::max());
+    step.replies = reply_copy_.next(pieces * limits::move_piece_bytes);
+  } else if (is_fenced && key_copy_.is_done()) {
+    step.replies = reply_copy_.next(std::numeric_limits<std::size_t>::max());
   }
   last_step_bytes_ += step.replies.size();
-  const bool takes_all = keys_.is_done() && (replies_.is_done() || !target_accepts_early_replies());
+  const bool takes_all = key_copy_.is_done() && (reply_copy_.is_done() || !target_accepts_early_replies());
   rounds_ = takes_all ? rounds_ + 1 : 0;
   step.is_last = is_fenced && takes_all;
   take_functions(step);
@@ -80,19 +80,21 @@ Shipment::Step Shipment::next(bool is_fenced) {
 }
 
 void Shipment::on_accepted(std::chrono::microseconds took) {
-  step_size_.record(last_step_bytes_, took, keys_.has_scanned_all() ? rounds_ == 0 : keys_.is_behind_edits());
+  step_size_.record(last_step_bytes_, took,
+                    key_copy_.has_scanned_all() ? rounds_ == 0 : key_copy_.is_behind_edits());
 }
 
 void Shipment::take_keys(Step& step, std::size_t pieces) {
   const std::size_t bytes_max = pieces * limits::move_piece_bytes;
-  for (std::size_t taken = 0; taken < pieces && last_step_bytes_ < bytes_max && !keys_.is_done(); ++taken) {
+  for (std::size_t taken = 0; taken < pieces && last_step_bytes_ < bytes_max && !key_copy_.is_done();
+       ++taken) {
     if (taken > 0) {
       Arrival before;
       before.step = Arrival::Step::kKeys;
       step.keys.put_into(before);
       step.earlier.push_back(encode_payload(before));
     }
-    step.keys = keys_.next(shard_.log_time());
+    step.keys = key_copy_.next(shard_.log_time());
     last_step_bytes_ += bytes_of_piece(step.keys);
   }
 }
@@ -125,7 +127,8 @@ std::vector<ScriptText> Shipment::unsent_scripts() const {
     for (ScriptText& text : shard_.scripts().of(tenant.id).texts(limits::kMoveScriptBytesMax))
       all.push_back(std::move(text));
   }
-  std::erase_if(all, [this](const ScriptText& one) { return scripts_sent_.contains(hash_of_script(one)); });
+  std::erase_if(all,
+                [this](const ScriptText& one) { return sent_script_hashes_.contains(hash_of_script(one)); });
   return all;
 }
 
@@ -142,21 +145,21 @@ void Shipment::take_scripts(Step& step) {
   has_sent_scripts_ = true;
   step.scripts = unsent_scripts();
   for (const ScriptText& script : step.scripts) {
-    scripts_sent_.insert(hash_of_script(script));
+    sent_script_hashes_.insert(hash_of_script(script));
     last_step_bytes_ += script.text.size();
   }
 }
 
 bool Shipment::is_nearly_done() const {
-  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.fast_step_bytes() &&
+  return key_copy_.is_nearly_done() && key_copy_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
          (!target_accepts_early_replies() ||
-          replies_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
+          reply_copy_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
          !has_large_scripts();
 }
 
 std::size_t Shipment::bytes_left() const {
-  return keys_.changed_bytes() + (target_accepts_early_replies() ? replies_.bytes_left() : 0);
+  return key_copy_.changed_bytes() + (target_accepts_early_replies() ? reply_copy_.bytes_left() : 0);
 }
 
 }  // namespace ringhold

@@ -54,7 +54,7 @@ class Shipment {
   bool is_nearly_done() const;
   // Returns the estimated size of the changed keys and replies that are left to send.
   std::size_t bytes_left() const;
-  const SlotCopy& keys() const { return keys_; }
+  const SlotCopy& keys() const { return key_copy_; }
 
  private:
   // Returns true if the target accepts recorded replies before the slots are frozen.
@@ -76,10 +76,10 @@ class Shipment {
   LocalShard& shard_;
   SlotSet slots_;
   ReleaseLevel target_level_;
-  SlotCopy keys_;      // Produces the keys that are left to send.
-  ReplyCopy replies_;  // Produces the recorded replies that are left to send.
+  SlotCopy key_copy_;     // Produces the keys that are left to send.
+  ReplyCopy reply_copy_;  // Produces the recorded replies that are left to send.
   std::optional<std::uint64_t> sent_functions_version_;  // The version of the functions that were sent.
-  std::set<std::uint64_t> scripts_sent_;                 // The hashes of the scripts that were sent.
+  std::set<std::uint64_t> sent_script_hashes_;           // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
   std::size_t last_step_bytes_ = 0;  // The estimated size of the last message.

@@ -17,8 +17,8 @@ namespace ringhold {
 
 // With two of three voters the keys are safe, but they become unavailable if either voter fails. So a
 // migration waits a short time for all voters before it begins.
-bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
-                                  const Shard& listed) {
+bool SlotImporter::has_enough_voters(const Arrival& arrival, const raft::Membership& members,
+                                     const Shard& listed) {
   if (members.voters() >= listed.replicas.size() || broken("slots-before-voters")) {
     voter_wait_since_.reset();
     return true;
@@ -47,7 +47,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
     return fmt::format("{} cannot save the keys that would arrive: {}", self, journal->failure());
   const Shard* own = topology->find_shard(shard_.served_shard());
   const raft::Membership* members = shard_.members();
-  if (own != nullptr && members != nullptr && !has_voters_for(arrival, *members, *own)) {
+  if (own != nullptr && members != nullptr && !has_enough_voters(arrival, *members, *own)) {
     return fmt::format("only {} of the {} replicas of shard '{}' can vote yet", members->voters(),
                        own->replicas.size(), own->name);
   }
@@ -59,7 +59,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
 }
 
 // Uses the smallest of several differences, because it contains the least network delay.
-std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
+std::optional<UnixMs> SlotImporter::measure_clock_difference(const Arrival& open) {
   const UnixMs ahead = shard_.clock().fresh() - open.log_time;
   if (std::abs(ahead) <= limits::kSameClockMax.count()) {
     clock_samples_.erase(open.from);
@@ -86,7 +86,7 @@ void SlotImporter::handle(const EditMessage& request, const Done& done) {
     return answer(EditStatus::kNotReady, why);
   std::string entry(request.payload);
   if (arrival->step == Arrival::Step::kOpen) {
-    const std::optional<UnixMs> ahead = time_ahead(*arrival);
+    const std::optional<UnixMs> ahead = measure_clock_difference(*arrival);
     if (!ahead) return answer(EditStatus::kNotReady, "the clocks of the two shards are being compared");
     if (std::abs(*ahead) > limits::kClockSkewMax.count()) {
       return answer(

@@ -35,10 +35,10 @@ class SlotImporter {
   // Returns why the message cannot be accepted yet, or an empty string if it can.
   std::string why_not_ready(const Arrival& arrival);
   // Returns true if enough of this shard's replicas are Raft voters for the shard to accept keys.
-  bool has_voters_for(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
+  bool has_enough_voters(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
   // Returns how far this shard's log time is ahead of the sender's. Returns nullopt if more samples are
   // needed, because the difference may only be network delay.
-  std::optional<UnixMs> time_ahead(const Arrival& open);
+  std::optional<UnixMs> measure_clock_difference(const Arrival& open);
 
   Clock& clock_;
   LocalShard& shard_;

@@ -84,7 +84,7 @@ MoveFacts SlotMigrator::facts() const {
   return facts;
 }
 
-bool SlotMigrator::is_emptied() const {
+bool SlotMigrator::has_handed_over_all_slots() const {
   if (shard_.serving_term() == 0 || moves_.topology() == nullptr || moves_.fence() || moves_.served().any())
     return false;
   const Shard* own = moves_.topology()->find_shard(shard_.served_shard());
@@ -94,7 +94,7 @@ bool SlotMigrator::is_emptied() const {
 // An archiver can only find a shard that is in the topology. So a leaving shard stays until continuous
 // backups have the end of its log.
 bool SlotMigrator::must_stay_for_archive() const {
-  if (!is_emptied()) return false;
+  if (!has_handed_over_all_slots()) return false;
   const auto stored = shard_.state().claims().stored_by_continuous_backups(shard_.clock().fresh());
   return stored && (!emptied_at_index_ || *stored < *emptied_at_index_);
 }
@@ -112,14 +112,14 @@ std::string SlotMigrator::why_waiting() const {
                            job.spec.title);
     }
   }
-  const auto leader = leader_clients_.find(asked_shard_);
-  const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
+  const auto leader = leader_clients_.find(awaited_shard_);
+  const bool is_slow = world_.clock.turn_time() - request_sent_at_ >= kSlowAnswer;
   return leader != leader_clients_.end() && is_slow ? leader->second->why_unanswered() : std::string();
 }
 
 void SlotMigrator::report_waits(WaitReport& waits) const {
   if (must_stay_for_archive()) waits.add_ongoing(WaitName("archive"), 0, "this shard {}", kWaitsForArchive);
-  const auto leader = leader_clients_.find(asked_shard_);
+  const auto leader = leader_clients_.find(awaited_shard_);
   const std::string why = leader != leader_clients_.end() ? leader->second->why_unanswered()
                           : fence_proposed_at_ ? "the fence waits for transactions, or is not committed"
                                                : "the authority's decision is not in this shard's log";
@@ -128,7 +128,7 @@ void SlotMigrator::report_waits(WaitReport& waits) const {
     waits.add_ongoing(WaitName("fence"), attempt.count, "slots that are being handed over are not served: {}",
                       why);
   } else if (leader != leader_clients_.end()) {
-    waits.add(WaitName("migration"), asked_since_, "slots cannot move: {}", why);
+    waits.add(WaitName("migration"), request_sent_at_, "slots cannot move: {}", why);
   }
   if (brake_.is_on())
     waits.add_ongoing(WaitName("write-brake"), attempt_.id.count,
@@ -144,7 +144,7 @@ void SlotMigrator::on_moves_changed() {
 
 // A link to the authority confirms the topology, because the authority sends its topology on every new link.
 bool SlotMigrator::is_topology_confirmed() const {
-  if (!needs_confirmation_) return true;
+  if (!needs_topology_confirmation_) return true;
   if (!shard_.leads()) return shard_.follows() && !shard_.leadership().leader.empty();
   const TopologyPtr& topology = moves_.topology();
   const Shard* authority = topology == nullptr ? nullptr : topology->find_shard(topology->authority);
@@ -154,11 +154,12 @@ bool SlotMigrator::is_topology_confirmed() const {
 }
 
 void SlotMigrator::confirm_topology() {
-  if (is_confirmed_) return;
+  if (is_topology_confirmed_) return;
   const MonoTime now = world_.clock.turn_time();
-  if (shard_.leads() && !led_since_) led_since_ = now;
-  is_confirmed_ = is_topology_confirmed();
-  const bool is_over = is_confirmed_ || (led_since_ && now - *led_since_ >= limits::kNewsPatience);
+  if (shard_.leads() && !first_became_leader_at_) first_became_leader_at_ = now;
+  is_topology_confirmed_ = is_topology_confirmed();
+  const bool is_over = is_topology_confirmed_ ||
+                       (first_became_leader_at_ && now - *first_became_leader_at_ >= limits::kNewsPatience);
   if (is_over) placement_.confirm();
 }
 
@@ -178,16 +179,16 @@ void SlotMigrator::end_overdue_step() {
   if (fence_proposed_at_ && shard_.work().is_busy()) fence_proposed_at_ = now;
   const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
   const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
-  const bool is_target_late =
-      !asked_shard_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
+  const bool is_target_late = !awaited_shard_.is_none() && !awaits_authority_ &&
+                              now - request_sent_at_ >= limits::kFencePatience + transfer;
   if (is_target_late) brake_.stop();
   std::string why;
   if (fence_proposed_at_ && now - *fence_proposed_at_ >= limits::kFencePatience &&
       !broken("fence-left-waiting")) {
     why = "its replicas have not stored the fence in time";
   } else if (is_target_late && (placement_.is_handing_over() || is_target_full_of_deleted_keys())) {
-    why = leader_clients_.at(asked_shard_)->why_unanswered();
-    leader_clients_.erase(asked_shard_);
+    why = leader_clients_.at(awaited_shard_)->why_unanswered();
+    leader_clients_.erase(awaited_shard_);
   } else {
     return;
   }
@@ -206,23 +207,24 @@ std::uint64_t SlotMigrator::bytes_of_moving_slots() const {
 // A full target also refuses the messages that would delete keys there. Only restarting the migration makes
 // it drop those keys.
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
-  const auto leader = leader_clients_.find(asked_shard_);
+  const auto leader = leader_clients_.find(awaited_shard_);
   return mover_.set() != nullptr && leader != leader_clients_.end() &&
          kind_of_error(leader->second->why_unanswered()) == ErrorKind::kTargetFull &&
          bytes_of_moving_slots() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
 }
 
 void SlotMigrator::reconcile() {
-  emptied_at_index_ =
-      is_emptied() ? std::optional(emptied_at_index_.value_or(shard_.applied())) : std::nullopt;
+  emptied_at_index_ = has_handed_over_all_slots()
+                          ? std::optional(emptied_at_index_.value_or(shard_.applied()))
+                          : std::nullopt;
   MoveFacts now = facts();
   if (!mover_.is_current(now) || !now.authority_answers) brake_.stop();
   // The topology must be in the log first, because the log's topology decides what is handed over.
   if (now.topology != nullptr && now.topology->version != placement_.topology().version()) return;
   if (is_request_obsolete(now)) {
     // Start the migration again, because the last keys may or may not have arrived.
-    if (!asks_authority_) mover_.on_refused();
-    leader_clients_.erase(asked_shard_);
+    if (!awaits_authority_) mover_.on_refused();
+    leader_clients_.erase(awaited_shard_);
     end_step();
     now = facts();
   }
@@ -236,13 +238,13 @@ void SlotMigrator::reconcile() {
   }
   // While an abandoned log entry for freezing slots is still uncommitted, a new entry would be stuck too.
   if (is_fence_pending_) return;
-  if (step == MoveStep::kCopy) brake_if_behind(now);
+  if (step == MoveStep::kCopy) throttle_writes_if_behind(now);
   if (step != MoveStep::kNone) carry_out(step);
 }
 
 // Throttles writes if needed. The data that is sent while the slots are frozen must be small, no matter how
 // fast clients write.
-void SlotMigrator::brake_if_behind(const MoveFacts& now) {
+void SlotMigrator::throttle_writes_if_behind(const MoveFacts& now) {
   if (now.fence || !now.authority_answers || !attempt_.scan_finished_at) return;
   const bool is_late = world_.clock.turn_time() - *attempt_.scan_finished_at >= limits::kMovePatience &&
                        !attempt_.shipment->keys().is_sending_large_value();
@@ -250,18 +252,18 @@ void SlotMigrator::brake_if_behind(const MoveFacts& now) {
 }
 
 bool SlotMigrator::is_request_obsolete(const MoveFacts& now) const {
-  if (asked_shard_.is_none() || now.topology == nullptr) return !asked_shard_.is_none();
-  const auto leader = leader_clients_.find(asked_shard_);
-  const Shard* shard = now.topology->find_shard(asked_shard_);
+  if (awaited_shard_.is_none() || now.topology == nullptr) return !awaited_shard_.is_none();
+  const auto leader = leader_clients_.find(awaited_shard_);
+  const Shard* shard = now.topology->find_shard(awaited_shard_);
   if (shard == nullptr || (leader != leader_clients_.end() && !leader->second->matches(*shard))) return true;
-  if (asks_authority_) return now.topology->find_shard(now.topology->authority)->id != asked_shard_;
+  if (awaits_authority_) return now.topology->find_shard(now.topology->authority)->id != awaited_shard_;
   return !mover_.is_current(now);
 }
 
 void SlotMigrator::end_step() {
   is_in_step_ = false;
   ++step_generation_;
-  asked_shard_ = {};
+  awaited_shard_ = {};
   fence_proposed_at_.reset();
 }
 
@@ -271,8 +273,8 @@ void SlotMigrator::sync_leader_clients() {
   const Topology* topology = moves_.topology().get();
   // Followers also know that slots are being handed over, but they send no requests.
   const bool is_needed = mover_.set() != nullptr ||
-                         (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_ ||
-                         is_emptied();
+                         (placement_.is_handing_over() && shard_.serving_term() != 0) ||
+                         !is_topology_confirmed_ || has_handed_over_all_slots();
   const auto is_wanted = [&](const Id128& id, const LeaderClient& leader) {
     const Shard* shard = !is_needed || topology == nullptr ? nullptr : topology->find_shard(id);
     return shard != nullptr && leader.matches(*shard) &&
@@ -287,7 +289,7 @@ void SlotMigrator::sync_leader_clients() {
   if (!is_needed || topology == nullptr) return;
   const Shard* target = mover_.set() == nullptr ? nullptr : topology->find_shard(mover_.set()->to);
   // Do not delay the handshakes while commands are waiting for the answer.
-  const bool may_spread = load_.is_high() && !placement_.is_handing_over() && is_confirmed_;
+  const bool may_spread = load_.is_high() && !placement_.is_handing_over() && is_topology_confirmed_;
   const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
     if (shard == nullptr || shard->id == shard_.served_shard() || leader_clients_.contains(shard->id))
@@ -305,7 +307,7 @@ void SlotMigrator::carry_out(MoveStep step) {
       return begin_attempt();
     case MoveStep::kCopy:
     case MoveStep::kEnd:
-      return send_more();
+      return send_next_message();
     case MoveStep::kFence:
       return freeze_slots();
     case MoveStep::kCommit:
@@ -332,7 +334,7 @@ void SlotMigrator::begin_attempt() {
   });
 }
 
-void SlotMigrator::send_more() {
+void SlotMigrator::send_next_message() {
   // The first releases with streams do not report their level.
   const ReleaseLevel level = std::max(attempt_.target_level, kLevelOfStreams);
   if (!can_hold(level, needs_of(shard_.store())) && !attempt_.shipment->keys().is_done()) {
@@ -383,7 +385,7 @@ void SlotMigrator::on_accepted(MoveStep step, ReleaseLevel target_level) {
   if (step == MoveStep::kOpen)
     attempt_.shipment = std::make_unique<Shipment>(shard_, mover_.set()->slots, target_level);
   if (step != MoveStep::kCopy) return;
-  attempt_.shipment->on_accepted(world_.clock.turn_time() - asked_since_);
+  attempt_.shipment->on_accepted(world_.clock.turn_time() - request_sent_at_);
   pause_for_clients();
 }
 
@@ -398,11 +400,11 @@ void SlotMigrator::give_up_attempt(std::string_view why) {
 // several shards at once. The pause delays no command, because the slots are still being served.
 void SlotMigrator::pause_for_clients() {
   const std::uint64_t commands = load_.client_commands();
-  const bool has_clients = std::exchange(commands_seen_, commands) != commands;
+  const bool has_clients = std::exchange(previous_client_command_count_, commands) != commands;
   if (!has_clients || placement_.is_handing_over() || brake_.is_on() ||
       attempt_.shipment->keys().is_behind_edits())
     return;
-  const auto took = world_.clock.turn_time() - asked_since_;
+  const auto took = world_.clock.turn_time() - request_sent_at_;
   const auto pause = 2 * static_cast<std::int64_t>(mover_.set()->givers) * took;
   if (attempt_.scan_finished_at && !can_catch_up(took + pause)) return;
   is_paused_ = true;
@@ -468,9 +470,9 @@ void SlotMigrator::request_hand_over(MoveStep step) {
 
 void SlotMigrator::ask(const Shard& shard, EditAsk ask, const std::function<std::string()>& payload,
                        std::function<void(const EditResultMessage&)> then) {
-  asked_shard_ = shard.id;
-  asked_since_ = world_.clock.turn_time();
-  asks_authority_ = ask == EditAsk::kHandOver;
+  awaited_shard_ = shard.id;
+  request_sent_at_ = world_.clock.turn_time();
+  awaits_authority_ = ask == EditAsk::kHandOver;
   const auto on_answer = [this, then = std::move(then), step = step_generation_,
                           life = guard_.watch()](const EditResultMessage& result) {
     if (!life.expired() && step == step_generation_) then(result);

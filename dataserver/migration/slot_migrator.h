@@ -45,18 +45,18 @@ class SlotMigrator final : public ShardObserver {
   control::MoveFacts facts() const;
   // Returns true if this server leads a shard that is being removed and has handed over all its slots, but
   // the topology still lists the shard.
-  bool is_emptied() const;
+  bool has_handed_over_all_slots() const;
   // Returns true if the shard may not leave the cluster yet, because a continuous backup lacks the end of its
   // log.
   bool must_stay_for_archive() const;
-  void brake_if_behind(const control::MoveFacts& now);
+  void throttle_writes_if_behind(const control::MoveFacts& now);
   // Starts the action that control::Mover chooses, unless an action is in progress or the migration is
   // pausing.
   void reconcile();
   void carry_out(control::MoveStep step);
   void begin_attempt();
   // Sends the next message with keys and other data to the target shard.
-  void send_more();
+  void send_next_message();
   // Sends a message to the target shard. `encode` gets an Arrival with the fields that all these messages
   // have in common. It adds the rest and returns the encoding.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& encode);
@@ -121,25 +121,25 @@ class SlotMigrator final : public ShardObserver {
   bool is_in_step_ = false;
   // Incremented when a control::MoveStep begins or ends, so that late answers can be ignored.
   std::uint64_t step_generation_ = 0;
-  Id128 asked_shard_;            // The shard whose answer is awaited, or none if no request is in flight.
-  MonoTime asked_since_{};       // When the request in flight was sent.
-  bool asks_authority_ = false;  // True if the request in flight goes to the authority.
+  Id128 awaited_shard_;            // The shard whose answer is awaited, or none if no request is in flight.
+  MonoTime request_sent_at_{};     // When the request in flight was sent.
+  bool awaits_authority_ = false;  // True if the request in flight goes to the authority.
   std::unique_ptr<Timer> topology_timer_;  // Sends a new topology to the other shards.
   // True while the migration pauses, until the next tick or until `pause_timer_` fires.
   bool is_paused_ = false;
   std::unique_ptr<Timer> pause_timer_;
   // The value of LoadGauge::client_commands() at the last call of pause_for_clients().
-  std::uint64_t commands_seen_ = 0;
+  std::uint64_t previous_client_command_count_ = 0;
   // The links to the leaders of other shards, keyed by shard id.
   std::map<Id128, std::unique_ptr<LeaderClient>> leader_clients_;
   // True if this server has started with a topology that may be outdated.
-  const bool needs_confirmation_ = !placement_.is_confirmed();
+  const bool needs_topology_confirmation_ = !placement_.is_confirmed();
   // True once the authority has confirmed the topology. Unlike Placement::is_confirmed(), this is never set
   // by a timeout.
-  bool is_confirmed_ = false;
-  // The index of the last applied log entry when is_emptied() first returned true.
+  bool is_topology_confirmed_ = false;
+  // The index of the last applied log entry when has_handed_over_all_slots() first returned true.
   std::optional<std::uint64_t> emptied_at_index_;
-  std::optional<MonoTime> led_since_;  // When this server first became the leader.
+  std::optional<MonoTime> first_became_leader_at_;  // When this server first became the leader.
   Guard guard_;
 };
 

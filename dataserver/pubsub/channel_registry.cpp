@@ -39,7 +39,7 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
                             [&handler](const LinkSubscriptions& known) { return known.handler == &handler; });
   if (group == subscribers.links.end()) group = subscribers.links.insert(group, {&handler, {}});
   group->requests.insert(request);
-  requests_[{&handler, request}] = name;
+  name_by_subscription_[{&handler, request}] = name;
   report_subscribers(kind);
   if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
     subscribers.matches_key_events = true;
@@ -61,19 +61,19 @@ void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
     subscribers_by_name_.erase(subscribers);
     report_subscribers(name.kind);
   }
-  requests_.erase(request);
+  name_by_subscription_.erase(request);
 }
 
 void ChannelRegistry::cancel(HeldRequestHandler& handler, std::uint64_t request) {
-  const auto found = requests_.find({&handler, request});
-  if (found == requests_.end()) return;
+  const auto found = name_by_subscription_.find({&handler, request});
+  if (found == name_by_subscription_.end()) return;
   remove(found);
   handler.on_wait_ended(request, ReplyStatus::kDone, kUnsubscribed);
 }
 
 void ChannelRegistry::forget(HeldRequestHandler& handler) {
-  for (auto next = requests_.lower_bound({&handler, 0});
-       next != requests_.end() && next->first.first == &handler;)
+  for (auto next = name_by_subscription_.lower_bound({&handler, 0});
+       next != name_by_subscription_.end() && next->first.first == &handler;)
     remove(next++);
 }
 
@@ -103,7 +103,8 @@ void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) con
 }
 
 bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
-  if (is_check_scheduled_ || world_.clock.turn_time() < settled_at_ || subscribers_by_name_.contains(name))
+  if (is_ownership_check_scheduled_ || world_.clock.turn_time() < settled_at_ ||
+      subscribers_by_name_.contains(name))
     return false;
   bool has_none = true;
   for_each_match(name, [&has_none](const Subscribers& /*subscribers*/) { has_none = false; });
@@ -160,7 +161,7 @@ bool ChannelRegistry::feed(const ChannelName& name, std::string_view text) {
   if (name.kind == ChannelKind::kPrefix && !missed.empty()) {
     world_.scheduler.defer(guard_.wrap([this, missed] {
       for (const Request& one : missed) {
-        if (requests_.contains(one)) cancel(*one.first, one.second);
+        if (name_by_subscription_.contains(one)) cancel(*one.first, one.second);
       }
     }));
   }
@@ -222,7 +223,7 @@ void ChannelRegistry::remove_direct_subscriber(const ChannelName& name) {
     direct_subscribers_.erase(found);
 }
 
-std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
+std::size_t ChannelRegistry::count_proxy_subscribers(const ChannelName& name) const {
   const auto found = subscribers_by_name_.find(name);
   if (found == subscribers_by_name_.end() || !is_served_here(name, found->second)) return 0;
   std::size_t count = 0;
@@ -240,7 +241,7 @@ void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<con
     const auto at_proxies =
         std::count_if(subscribers_by_name_.begin(), subscribers_by_name_.end(), [&](const auto& entry) {
           return is_pattern(entry) && !direct_subscribers_.contains(entry.first) &&
-                 count_at_proxies(entry.first) > 0;
+                 count_proxy_subscribers(entry.first) > 0;
         });
     return reply.integer(at_proxies +
                          std::count_if(direct_subscribers_.begin(), direct_subscribers_.end(), is_pattern));
@@ -252,7 +253,7 @@ void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<con
     const ChannelName name{kind, {}, std::string(text)};
     const auto own = direct_subscribers_.find(name);
     reply.bulk(text);
-    reply.integer(static_cast<std::int64_t>(count_at_proxies(name) +
+    reply.integer(static_cast<std::int64_t>(count_proxy_subscribers(name) +
                                             (own == direct_subscribers_.end() ? 0 : own->second)));
   }
 }
@@ -260,9 +261,9 @@ void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<con
 // --- changes of leader and slots ---
 
 void ChannelRegistry::on_ownership_changed() {
-  if (std::exchange(is_check_scheduled_, true)) return;
+  if (std::exchange(is_ownership_check_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    is_check_scheduled_ = false;
+    is_ownership_check_scheduled_ = false;
     return_unserved_subscriptions();
   }));
 }
@@ -270,11 +271,11 @@ void ChannelRegistry::on_ownership_changed() {
 void ChannelRegistry::return_unserved_subscriptions() {
   const bool leads = shard_.leads();
   const bool is_new =
-      leads && (!has_led_ || served_since_version_ != shard_.placement().ownership().changed_at());
-  has_led_ = leads;
+      leads && (!was_leader_ || served_since_version_ != shard_.placement().ownership().changed_at());
+  was_leader_ = leads;
   served_since_version_ = shard_.placement().ownership().changed_at();
   if (is_new) settled_at_ = world_.clock.turn_time() + limits::kListenersReturn;
-  for (auto next = requests_.begin(); next != requests_.end();) {
+  for (auto next = name_by_subscription_.begin(); next != name_by_subscription_.end();) {
     const auto request = next++;
     const bool is_here =
         subscribers_by_name_.find(request->second)->second.is_everywhere ||

@@ -109,7 +109,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // Returns true if this server counts and lists the channel in its replies to PUBSUB.
   bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;
   std::size_t count(const ChannelName& name) const;
-  std::size_t count_at_proxies(const ChannelName& name) const;
+  std::size_t count_proxy_subscribers(const ChannelName& name) const;
   void list(ChannelKind kind, Database home, std::span<const std::string_view> pattern,
             ReplyWriter& reply) const;
   // Sends back the subscriptions that this server no longer serves, so that they are registered at the right
@@ -124,17 +124,17 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // The number of names that may match a keyspace notification channel.
   std::size_t key_event_name_count_ = 0;
   // The channel or pattern of each subscription.
-  std::map<Request, ChannelName> requests_;
+  std::map<Request, ChannelName> name_by_subscription_;
   // The number of directly connected clients that subscribe to each name.
   std::map<ChannelName, std::size_t> direct_subscribers_;
   // See settled_at().
   MonoTime settled_at_{};
   // True if this server was the leader at the last call of return_unserved_subscriptions().
-  bool has_led_ = false;
+  bool was_leader_ = false;
   // The topology version at which this shard's slots last changed, as of that call.
   TopologyVersion served_since_version_;
   // True if a call of return_unserved_subscriptions() is scheduled.
-  bool is_check_scheduled_ = false;
+  bool is_ownership_check_scheduled_ = false;
   Guard guard_;
 };
 

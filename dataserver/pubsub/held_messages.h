@@ -33,21 +33,21 @@ class HeldMessages {
   }
   // Causes all held messages to be released, at the next add() or in a later callback.
   void expire() {
-    is_expired_ = true;
+    must_release_all_ = true;
     release_timer_->start(std::chrono::milliseconds(0));
   }
 
  private:
   void release_due() {
     const MonoTime now = world_.clock.turn_time();
-    while (!empty() &&
-           (messages_.front().until <= now || held_bytes_ > limits::held_message_bytes_max || is_expired_)) {
+    while (!empty() && (messages_.front().until <= now || held_bytes_ > limits::held_message_bytes_max ||
+                        must_release_all_)) {
       const HeldMessage first = messages_.front();
       messages_.pop_front();
       held_bytes_ -= first.bytes;
       release_(first.handle);
     }
-    is_expired_ = false;
+    must_release_all_ = false;
     if (!empty() && !release_timer_->active()) release_timer_->start(messages_.front().until - now);
   }
 
@@ -59,7 +59,7 @@ class HeldMessages {
   // The total size of `messages_`.
   std::size_t held_bytes_ = 0;
   // True if expire() has been called, so that all commands are released regardless of their time.
-  bool is_expired_ = false;
+  bool must_release_all_ = false;
 };
 
 }  // namespace ringhold

@@ -20,14 +20,14 @@ KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistr
   // The process has two tracking tables that share the memory: this table and the router's.
   table_.count_in(channels.memory(), 2);
   channels.on_prefix_subscribers = [this](bool has_subscribers) {
-    has_prefixes_ = has_subscribers;
+    has_prefix_subscribers_ = has_subscribers;
     update_store_observer();
   };
 }
 
 void KeyTracking::update_store_observer() {
-  const bool is_needed = has_prefixes_ || !table_.empty();
-  if (std::exchange(is_observing_, is_needed) != is_needed)
+  const bool is_needed = has_prefix_subscribers_ || !table_.empty();
+  if (std::exchange(is_observing_store_, is_needed) != is_needed)
     shard_.store().observe(*this, is_needed ? kChanges | kEvents : 0);
 }
 
@@ -44,10 +44,10 @@ void KeyTracking::on_command(Call& call, std::uint8_t flags, std::uint64_t clien
 void KeyTracking::before_change(const HashedKey& key) {
   const std::uint64_t client = std::exchange(is_expiry_or_eviction_, false) ? 0 : shard_.noloop_client();
   const std::uint64_t writer = (client & kWithoutNoloop) != 0 ? 0 : client;
-  if (has_prefixes_) record_for_broadcast(key, writer);
+  if (has_prefix_subscribers_) record_for_broadcast(key, writer);
   const TrackingTable::Entry* entry = table_.find(database_of(key.slot), key.bytes);
   if (entry == nullptr) return;
-  report(*entry, writer);
+  queue_invalidation(*entry, writer);
   if (writer == 0) table_.remove(*entry);
 }
 
@@ -63,7 +63,8 @@ void KeyTracking::record_for_broadcast(const HashedKey& key, std::uint64_t write
 void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
   for (std::uint32_t slot = first; slot < end; ++slot) flushed_slots_.set(slot);
   for (std::uint32_t slot = first; slot < end; slot += kSlotsOfDatabase)
-    flushed_homes_.add(shard_.store().tenants().home_of(database_of(Slot{static_cast<std::uint16_t>(slot)})));
+    flushed_databases_.add(
+        shard_.store().tenants().home_of(database_of(Slot{static_cast<std::uint16_t>(slot)})));
   send_soon();
 }
 
@@ -77,18 +78,18 @@ void KeyTracking::on_leader_changed() {
   const std::uint64_t term = shard_.serving_term();
   if (std::exchange(term_, term) == term && shard_.leads()) return;
   table_.remove_if([](Slot /*slot*/) { return true; },
-                   [this](const TrackingTable::Entry& entry) { report(entry); });
+                   [this](const TrackingTable::Entry& entry) { queue_invalidation(entry); });
 }
 
 void KeyTracking::on_ownership_changed() {
   if (broken("fence-silent")) return;
   table_.remove_if([&ownership = shard_.placement().ownership()](Slot slot) { return !ownership.owns(slot); },
-                   [this](const TrackingTable::Entry& entry) { report(entry); });
+                   [this](const TrackingTable::Entry& entry) { queue_invalidation(entry); });
 }
 
 // --- messages ---
 
-void KeyTracking::report(const TrackingTable::Entry& entry, std::uint64_t writer) {
+void KeyTracking::queue_invalidation(const TrackingTable::Entry& entry, std::uint64_t writer) {
   for (const TrackingTable::Reader& link : entry.readers) {
     Outbox& outbox = outboxes_[link.id];
     outbox.invalidates_all = outbox.invalidates_all || outbox.keys.size() > feed_bytes_max_;
@@ -104,14 +105,14 @@ void KeyTracking::send_soon() {
 
 void KeyTracking::send() {
   is_send_scheduled_ = false;
-  if (has_prefixes_) broadcast();
+  if (has_prefix_subscribers_) broadcast();
   changed_keys_.clear();
   changed_bytes_ = 0;
-  if (std::exchange(flushed_homes_, {}).any()) {
+  if (std::exchange(flushed_databases_, {}).any()) {
     table_.remove_if([this](Slot slot) { return flushed_slots_.test(slot.value); },
                      [this](const TrackingTable::Entry& entry) {
                        // Other tenants on the same link keep what they have cached.
-                       if (database_of(entry.slot).is_for_tenants()) return report(entry);
+                       if (database_of(entry.slot).is_for_tenants()) return queue_invalidation(entry);
                        for (const TrackingTable::Reader& link : entry.readers)
                          outboxes_[link.id].invalidates_all = true;
                      });
@@ -125,7 +126,7 @@ void KeyTracking::send() {
 void KeyTracking::broadcast() {
   const TenantTable& tenants = shard_.store().tenants();
   channels_.for_each_prefix([&](const ChannelName& prefix) {
-    const bool invalidates_all = flushed_homes_.has(prefix.home) || changed_bytes_ > feed_bytes_max_;
+    const bool invalidates_all = flushed_databases_.has(prefix.home) || changed_bytes_ > feed_bytes_max_;
     ByteBuffer keys;
     for (auto next = changed_keys_.lower_bound({prefix.text, {}});
          !invalidates_all && next != changed_keys_.end() && next->first.first.starts_with(prefix.text);

@@ -48,7 +48,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
     is_expiry_or_eviction_ = is_expiry(event) || event == KeyEvent::kEvicted;
   }
   // Queues an invalidation of the entry's key for each link that has read the key.
-  void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
+  void queue_invalidation(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
   void record_for_broadcast(const HashedKey& key, std::uint64_t writer);
   void update_store_observer();
   void send_soon();
@@ -62,12 +62,12 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   ChannelRegistry& channels_;
   Send send_;
   // Records which links have read which keys.
-  TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
+  TrackingTable table_{[this](const TrackingTable::Entry& entry) { queue_invalidation(entry); }};
   std::map<std::uint64_t, Outbox> outboxes_;  // Keyed by link.
   std::bitset<kAllSlots> flushed_slots_;      // The slots that were flushed in the current event-loop turn.
   // The databases that have been flushed, as in ChannelName::home. Their subscribers to prefixes must drop
   // their whole cache.
-  DatabaseSet flushed_homes_;
+  DatabaseSet flushed_databases_;
   // The keys that have changed in the current event-loop turn, each with the id of the client that wrote it.
   // Used for broadcasts.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_keys_;
@@ -75,9 +75,9 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   const std::size_t feed_bytes_max_;  // The size limit of `changed_keys_`, and of each outbox.
   std::uint64_t term_ = 0;            // The Raft term in which the keys in `table_` were read.
   // True if some client has subscribed to the changes of a key prefix.
-  bool has_prefixes_ = false;
+  bool has_prefix_subscribers_ = false;
   // True if this object is registered as an observer of the store.
-  bool is_observing_ = false;
+  bool is_observing_store_ = false;
   bool is_expiry_or_eviction_ = false;  // True if the next change is not a client's write.
   bool is_send_scheduled_ = false;
   Guard guard_;

@@ -36,8 +36,9 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
     const char kind[] = {static_cast<char>(message.kind), '\0'};
     const std::string_view args[] = {row.name, message.channel, kind, message.text};
     pipeline_->set_tenant(message.tenant);
-    unanswered_messages_.emplace_hint(unanswered_messages_.end(), ++last_message_, world_.clock.turn_time());
-    pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, last_message_);
+    unanswered_messages_.emplace_hint(unanswered_messages_.end(), ++last_message_number_,
+                                      world_.clock.turn_time());
+    pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, last_message_number_);
   }
 }
 
@@ -53,7 +54,7 @@ bool Publisher::is_worth_holding(std::string_view reply) const {
 
 void Publisher::hold(std::string_view reply, SendReply send) {
   held_replies_.push_back(
-      {last_message_, world_.clock.turn_time() + hold_time_max_, std::string(reply), std::move(send)});
+      {last_message_number_, world_.clock.turn_time() + hold_time_max_, std::string(reply), std::move(send)});
   held_bytes_ += sizeof(HeldReply) + reply.size();
   if (!hold_timer_->active()) hold_timer_->start(hold_time_max_);
 }

@@ -55,7 +55,7 @@ class Publisher final : public ShardObserver, private ReplySink {
   std::chrono::milliseconds hold_time_max_;
   // For each Pub/Sub message that its shard has not confirmed yet, when it was sent. Keyed by message number.
   std::map<std::uint64_t, MonoTime> unanswered_messages_;
-  std::uint64_t last_message_ = 0;  // The number of the last Pub/Sub message that was sent.
+  std::uint64_t last_message_number_ = 0;  // The number of the last Pub/Sub message that was sent.
   std::deque<HeldReply> held_replies_;
   std::size_t held_bytes_ = 0;  // The memory that `held_replies_` uses.
   bool is_release_scheduled_ = false;

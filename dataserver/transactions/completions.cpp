@@ -88,7 +88,7 @@ Completions::Completion& Completions::begin_completion(
   for (std::size_t member = 0; member < outcome->members.size(); ++member) {
     const std::vector<TransactionOutcome::Share>& shares = outcome->members[member].shares;
     completion.members[member].replies.resize(shares.size());
-    completion.members[member].unfinished_shards = shares.size();
+    completion.members[member].unfinished_shard_count = shares.size();
     for (std::size_t share = 0; share < shares.size(); ++share) {
       Part& part = completion.parts[shares[share].part];
       part.shares.emplace_back(member, share);
@@ -107,7 +107,7 @@ void Completions::unlock(Completion& completion, std::size_t part) {
   // If the shard has left the cluster, the UNLOCK goes to the new owner of its slot. The new owner may hold
   // its own lock under the same attempt id, and must keep that lock until it has executed its own commands.
   // So the id is omitted.
-  const Id128 shard = steps_.shard_or_successor(logged.shard, logged.slot);
+  const Id128 shard = step_sender_.shard_or_successor(logged.shard, logged.slot);
   const UnlockStep step{.not_before = shard_.archive_time(),
                         .attempt = shard == logged.shard ? completion.outcome->attempt : Id128(),
                         .token = logged.work.empty() ? 0 : logged.token,
@@ -118,7 +118,7 @@ void Completions::unlock(Completion& completion, std::size_t part) {
   const auto answered = [this, &completion, part](StepAnswer answer) {
     on_unlock_answer(completion, part, std::move(answer));
   };
-  steps_.send(shard, StepKind::kUnlock, encode_step(step), completion.guard.wrap(answered));
+  step_sender_.send(shard, StepKind::kUnlock, encode_step(step), completion.guard.wrap(answered));
 }
 
 void Completions::on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer) {
@@ -144,7 +144,7 @@ void Completions::on_unlock_answer(Completion& completion, std::size_t part, Ste
 void Completions::retry(Completion& completion, const StepAnswer& failure, std::function<void()> step) {
   completion.failing_since = std::min(completion.failing_since, world_.clock.turn_time());
   completion.error = step_error(failure);
-  steps_.retry_later(completion.guard.wrap(std::move(step)), completion.failing_since);
+  step_sender_.retry_later(completion.guard.wrap(std::move(step)), completion.failing_since);
 }
 
 void Completions::finish_part(Completion& completion, Part& part) {
@@ -158,7 +158,7 @@ void Completions::finish_part(Completion& completion, Part& part) {
       member.has_lost_reply = member.has_lost_reply || next_reply->empty();
       member.replies[share] = std::move(*next_reply++);
     }
-    if (--member.unfinished_shards == 0) answer_member(member, logged.reply_shape);
+    if (--member.unfinished_shard_count == 0) answer_member(member, logged.reply_shape);
   }
   if (std::ranges::all_of(completion.parts, &Part::is_finished)) log_forget(completion);
   if (completion.unlocked) completion.unlocked();
@@ -195,7 +195,7 @@ void Completions::log_forget(Completion& completion) {
       if (tokens.size() < kForgottenTokensMax) tokens.push_back(part.token);
     }
   };
-  log_.submit(StepKind::kForget, encode_step(step), step.not_before, completion.guard.wrap(answered));
+  step_log_.submit(StepKind::kForget, encode_step(step), step.not_before, completion.guard.wrap(answered));
 }
 
 std::vector<std::uint64_t> Completions::take_finished_tokens(const Id128& shard) {
@@ -214,7 +214,7 @@ void Completions::answer_overdue_senders(Completion& completion, std::size_t mem
   }
   const std::string error =
       fmt::format("-UNCERTAIN the transaction is committed, but shard '{}' has not executed its part yet\r\n",
-                  steps_.name_of(awaited));
+                  step_sender_.name_of(awaited));
   for (AtomicSender& sender : std::exchange(senders, {}))
     is_overdue(sender) ? sender.done(ReplyStatus::kDone, error) : senders.push_back(std::move(sender));
 }
@@ -227,7 +227,7 @@ void Completions::report_waits(WaitReport& waits) const {
   const std::string& error = oldest->second.error;
   waits.add(WaitName("transaction"), oldest->second.started_at,
             "a committed transaction waits for shard '{}'{}{}",
-            steps_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()),
+            step_sender_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()),
             error.empty() ? "" : ": ", error);
 }
 

@@ -33,7 +33,7 @@ struct AtomicSender {
 class Completions {
  public:
   Completions(const World& world, LocalShard& shard, StepSender& steps, StepLog& log)
-      : world_(world), shard_(shard), steps_(steps), log_(log) {}
+      : world_(world), shard_(shard), step_sender_(steps), step_log_(log) {}
 
   // Registers callers that wait for the reply of a committed transaction. `attempt` identifies the decision,
   // and `member` is the transaction's index in that decision. The Pub/Sub `messages` are published just
@@ -53,8 +53,8 @@ class Completions {
  private:
   // The progress of one transaction of the decision.
   struct Member {
-    std::vector<std::string> replies;   // The reply of each shard that the transaction uses.
-    std::size_t unfinished_shards = 0;  // The number of those shards that have not finished.
+    std::vector<std::string> replies;        // The reply of each shard that the transaction uses.
+    std::size_t unfinished_shard_count = 0;  // The number of those shards that have not finished.
     bool has_lost_reply = false;  // True if a shard's reply was lost, so that the client gets UNCERTAIN.
     // The reply for the client. Set when all of the transaction's shards have finished.
     std::optional<std::string> reply;
@@ -117,8 +117,8 @@ class Completions {
 
   World world_;
   LocalShard& shard_;
-  StepSender& steps_;
-  StepLog& log_;
+  StepSender& step_sender_;
+  StepLog& step_log_;
   // The Raft term in which this server began `completions_`, or 0 if it is not the leader.
   std::uint64_t term_ = 0;
   std::map<Id128, Completion> completions_;  // Keyed by attempt id.

@@ -7,18 +7,19 @@ namespace ringhold {
 Coordinator::Coordinator(const World& world, LocalShard& shard, Router& router)
     : world_(world),
       shard_(shard),
-      log_(world, shard),
-      watch_(world, shard,
-             {.poll =
-                  [this](const Id128& polled, StepAnswered answered) {
-                    steps_.send(polled, StepKind::kAsk, encode_step(AskStep{}), std::move(answered));
-                  },
-              .changed = [this] { tick_soon(); }}),
-      participant_(world, shard, log_, watch_, running_attempts_),
-      steps_(world, shard, router, participant_, watch_),
-      completions_(world, shard, steps_, log_),
-      recovery_(world, shard, steps_, participant_),
-      home_{world, shard, steps_, log_, completions_, watch_, running_attempts_} {}
+      step_log_(world, shard),
+      shard_watch_(world, shard,
+                   {.poll =
+                        [this](const Id128& polled, StepAnswered answered) {
+                          step_sender_.send(polled, StepKind::kAsk, encode_step(AskStep{}),
+                                            std::move(answered));
+                        },
+                    .changed = [this] { tick_soon(); }}),
+      participant_(world, shard, step_log_, shard_watch_, running_attempts_),
+      step_sender_(world, shard, router, participant_, shard_watch_),
+      completions_(world, shard, step_sender_, step_log_),
+      lock_recovery_(world, shard, step_sender_, participant_),
+      home_{world, shard, step_sender_, step_log_, completions_, shard_watch_, running_attempts_} {}
 
 KnownCommand Coordinator::as_local_transaction(const Call& call) {
   const KnownCommand inner = without_atomic(*call.row, call.args);
@@ -79,18 +80,18 @@ void Coordinator::tick_soon() {
 
 void Coordinator::tick() {
   if (is_idle()) return;
-  if (steps_.has_busy_shard()) shard_.locks().record_overload();
+  if (step_sender_.has_busy_shard()) shard_.locks().record_overload();
   completions_.reconcile();
   for (const auto& [id, transaction] : open_transactions_) transaction->check();
   queue_.tick();
-  recovery_.tick();
+  lock_recovery_.tick();
   participant_.tick();
 }
 
 void Coordinator::report_waits(WaitReport& waits) const {
   queue_.report_waits(waits);
   completions_.report_waits(waits);
-  recovery_.report_waits(waits);
+  lock_recovery_.report_waits(waits);
   participant_.room().report_waits(waits);
 }
 

@@ -47,12 +47,12 @@ class Coordinator final : public ShardObserver {
   LocalShard& shard_;
   // The ids of the two-phase commits that this server coordinates and that may still commit.
   std::set<Id128> running_attempts_;
-  StepLog log_;
-  ShardWatch watch_;
+  StepLog step_log_;
+  ShardWatch shard_watch_;
   Participant participant_;
-  StepSender steps_;
+  StepSender step_sender_;
   Completions completions_;
-  LockRecovery recovery_;
+  LockRecovery lock_recovery_;
   // The references and limits that all transactions of this coordinator share.
   TransactionHome home_;
   TransactionQueue queue_{home_};

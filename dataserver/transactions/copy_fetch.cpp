@@ -18,7 +18,7 @@ void CopyFetch::begin(const Id128& attempt, std::vector<LockGrant> grants, CopyP
     if (grant.verdict != StepVerdict::kDone || grant.level < kLevelOfGroups) continue;
     CopyPlan::Share& own = copies.shares[share];
     grant.freed_bytes = own.freed_bytes;
-    ++unfinished_shards_;
+    ++unfinished_shard_count_;
     request_page(share, {attempt_, grant.token, 0, std::move(own.keys), std::move(own.replaced)});
   }
 }
@@ -35,18 +35,18 @@ void CopyFetch::on_page(std::size_t share, StepAnswer answer) {
     return std::exchange(hooks_, {}).failed(share, answer);
   pages_[share].bytes += answer.copies.size();
   pages_[share].packed.push_back(std::move(answer.copies));
-  if (const Result<void> fits = check_transfer(); !fits)
+  if (const Result<void> fits = check_value_fits_target(); !fits)
     return std::exchange(hooks_, {}).refused(fits.error().message);
   if (answer.verdict == StepVerdict::kTaken) {
     home_.world.scheduler.post(guard_.wrap([this, share] {
       request_page(share, {attempt_, grants_[share].token, pages_[share].packed.size()});
     }));
-  } else if (--unfinished_shards_ == 0) {
+  } else if (--unfinished_shard_count_ == 0) {
     unpack_for_time_slice();
   }
 }
 
-Result<void> CopyFetch::check_transfer() const {
+Result<void> CopyFetch::check_value_fits_target() const {
   if (!transfer_) return {};
   const std::size_t bytes = pages_[transfer_->from].bytes;
   if (bytes > outcome_bytes_max()) return Error{too_many_writes_error()};

@@ -45,7 +45,7 @@ class CopyFetch {
   void on_page(std::size_t share, StepAnswer answer);
   // Returns an error if the value that a RENAME or COPY fetches is already too large to be written to its
   // target.
-  Result<void> check_transfer() const;
+  Result<void> check_value_fits_target() const;
   void unpack_for_time_slice();
   Result<void> unpack_next_piece(std::size_t share);
 
@@ -59,9 +59,9 @@ class CopyFetch {
   std::vector<LockGrant> grants_;
   // Set for a single RENAME or COPY. It names the shards of the source and the target.
   std::optional<CopyPlan::Transfer> transfer_;
-  std::vector<Pages> pages_;           // The pages received from each shard.
-  std::size_t unfinished_shards_ = 0;  // The number of shards that have more pages to send.
-  std::size_t page_offset_ = 0;        // The read position in the first remaining page.
+  std::vector<Pages> pages_;                // The pages received from each shard.
+  std::size_t unfinished_shard_count_ = 0;  // The number of shards that have more pages to send.
+  std::size_t page_offset_ = 0;             // The read position in the first remaining page.
   // The value that is being unpacked, if the value was split into several pieces.
   BackupRecord partial_value_;
   Guard guard_;

@@ -62,9 +62,13 @@ void ShareWrites::add_command(CommandArguments args) {
 
 CopyRun::CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
                  std::span<ShareWrites> writes)
-    : environment_(environment), store_(environment.scratch), plan_(plan), grants_(grants), writes_(writes) {
+    : environment_(environment),
+      store_(environment.scratch),
+      plan_(plan),
+      grants_(grants),
+      writes_by_shard_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
-    keys_.insert(share.copied.begin(), share.copied.end());
+    copied_keys_.insert(share.copied.begin(), share.copied.end());
   latest_run_time_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
 }
 
@@ -154,7 +158,8 @@ void CopyRun::measure_changes() {
     if (entry != nullptr && !broken("value-above-level") && !can_hold(grant_of(key).level, needs_of(*entry)))
       writes.needs.raise_level(kOwnLevel);
   }
-  for (ShareWrites& writes : writes_) writes.peak_growth = std::max(writes.peak_growth, writes.growth);
+  for (ShareWrites& writes : writes_by_shard_)
+    writes.peak_growth = std::max(writes.peak_growth, writes.growth);
 }
 
 void CopyRun::run(const CommandRow& row, CommandContext& context) {
@@ -170,9 +175,9 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   has_used_rng_ = false;
   const std::size_t start = context.reply.out().size();
   const std::uint64_t changes = store_.changes() - store_.stats().expired;
-  is_in_handler_ = true;
+  is_command_running_ = true;
   run_handler(row, context);
-  is_in_handler_ = false;
+  is_command_running_ = false;
   const bool has_changed = store_.changes() - store_.stats().expired != changes;
   measure_changes();
   shift_times(shifts, 1);
@@ -183,7 +188,7 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
     has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
                                   : record_command(row, args, reply, has_one_key);
   }
-  check_bounds(reply);
+  fail_if_too_large(reply);
 }
 
 void CopyRun::record_command(const CommandRow& row, CommandArguments args, std::string_view reply,
@@ -218,9 +223,9 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   }
 }
 
-void CopyRun::check_bounds(std::string_view reply) {
+void CopyRun::fail_if_too_large(std::string_view reply) {
   std::size_t bytes = 0;
-  for (const ShareWrites& writes : writes_) bytes += writes.writer.bytes();
+  for (const ShareWrites& writes : writes_by_shard_) bytes += writes.writer.bytes();
   if (bytes > outcome_bytes_max()) fail(too_many_writes_error());
   if (!is_out_of_memory(reply) && store_.live_bytes() <= memory_ceiling_) return;
   const bool is_by_owners = growth_bytes_max(grants_) < limits::kCopyBytesMax;
@@ -233,14 +238,15 @@ std::uint64_t CopyRun::next() {
 }
 
 void CopyRun::before_change(const HashedKey& key) {
-  if (!is_in_handler_) return;
+  if (!is_command_running_) return;
   const Entry* entry = store_.peek(key);
   previous_sizes_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
 }
 
 // Expiry and miss events are not recorded. The owners report expiries themselves, and they see no misses.
 void CopyRun::on_event(KeyEvent event, const HashedKey& key) {
-  if (!is_in_handler_ || is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone) return;
+  if (!is_command_running_ || is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone)
+    return;
   const KeyEventClass which = event == KeyEvent::kNew ? KeyEventClass::kNew : KeyEventClass::kGeneric;
   events_.push_back({event, {}, which, std::string(key.bytes)});
 }

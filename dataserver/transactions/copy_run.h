@@ -53,7 +53,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   // call.
   Result<std::string> execute(RespVersion resp, std::vector<SentMessage>& messages);
 
-  bool has(std::string_view key) const override { return keys_.contains(key); }
+  bool has(std::string_view key) const override { return copied_keys_.contains(key); }
   void run(const CommandRow& row, CommandContext& context) override;
   void fail(std::string_view error) override {
     if (error_.empty()) error_ = error;
@@ -85,11 +85,11 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   // Records the new values of the keys that the last command has changed, and its keyspace notifications.
   void record_values(const CommandRow& row, CommandArguments args);
   // Fails the transaction if its writes exceed a size limit or the memory limit.
-  void check_bounds(std::string_view reply);
+  void fail_if_too_large(std::string_view reply);
   // Returns the LOCK answer of the shard that owns the key.
   const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
   // Returns the writes so far for the shard that owns the key.
-  ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
+  ShareWrites& writes_of(std::string_view key) { return writes_by_shard_[plan_.share_of(key)]; }
 
   // These overrides observe the command that is running.
   std::uint64_t next() override;
@@ -107,16 +107,16 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   // Each shard's answer to its LOCK.
   LockGrants grants_;
   // For each shard, the writes that the commands have made to the copies of its keys.
-  std::span<ShareWrites> writes_;
+  std::span<ShareWrites> writes_by_shard_;
   // The names of all copied keys.
-  std::set<std::string_view, std::less<>> keys_;
+  std::set<std::string_view, std::less<>> copied_keys_;
   // The time at which the transaction runs, by the clock of the shard that is furthest ahead.
   UnixMs latest_run_time_ = 0;
   std::uint64_t memory_ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
   // The first error that aborts the transaction, or an empty string.
   std::string error_;
   // True while a command is executing. Changes of the store are recorded only then.
-  bool is_in_handler_ = false;
+  bool is_command_running_ = false;
   // The keys that the current command has changed, each with its size before the command.
   std::map<std::string, std::size_t> previous_sizes_;
   // The keyspace notifications of the current command.

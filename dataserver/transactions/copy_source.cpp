@@ -25,7 +25,7 @@ bool has_stand_in(const Entry& entry) {
 
 void CopySource::copy(CopyStep step, StepAnswered answered) {
   shard_.work().when_idle(guard_.wrap([this, step = std::move(step), answered = std::move(answered)] {
-    log_.answer_later(answered, answer_to(step));
+    step_log_.answer_later(answered, answer_to(step));
   }));
 }
 
@@ -63,18 +63,18 @@ std::string CopySource::pack_page(OpenCopy& open, UnixMs lock_time) {
   while (open.has_more() && page.size() < limits::copy_page_bytes &&
          (page.empty() || clock_.tick() < until)) {
     if (!open.request.replaced.empty()) {
-      if (const Entry* entry = take_key(open.request.replaced, lock_time))
+      if (const Entry* entry = pop_key_and_find_entry(open.request.replaced, lock_time))
         append_piece(page, stand_in_for(*entry));
     } else if (open.packer.is_full() || open.request.keys.empty()) {
       append_piece(page, open.packer.take());
-    } else if (const Entry* entry = take_key(open.request.keys, lock_time)) {
+    } else if (const Entry* entry = pop_key_and_find_entry(open.request.keys, lock_time)) {
       open.packer.add(*entry, {}, lock_time);
     }
   }
   return std::string(page.view());
 }
 
-const Entry* CopySource::take_key(std::vector<std::string>& keys, UnixMs lock_time) {
+const Entry* CopySource::pop_key_and_find_entry(std::vector<std::string>& keys, UnixMs lock_time) {
   const Place place = shard_.store().find(shard_.store().hash(keys.back(), {}), lock_time, Use::kWrite);
   keys.pop_back();
   return place ? place.entry : nullptr;

@@ -19,7 +19,7 @@ bool has_stand_in(const Entry& entry);
 
 class CopySource {
  public:
-  CopySource(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
+  CopySource(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), step_log_(log) {}
 
   // Answers a COPY request with the page of keys that it asks for.
   void copy(CopyStep step, StepAnswered answered);
@@ -43,11 +43,11 @@ class CopySource {
   StepAnswer answer_to(const CopyStep& step);
   std::string pack_page(OpenCopy& open, UnixMs lock_time);
   // Removes the last name from `keys`, and returns that key's entry. Returns null if the key does not exist.
-  const Entry* take_key(std::vector<std::string>& keys, UnixMs lock_time);
+  const Entry* pop_key_and_find_entry(std::vector<std::string>& keys, UnixMs lock_time);
 
   Clock& clock_;
   LocalShard& shard_;
-  StepLog& log_;
+  StepLog& step_log_;
   std::map<std::uint64_t, OpenCopy> open_copies_;  // Keyed by lock token.
   Guard guard_;
 };

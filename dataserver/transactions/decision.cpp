@@ -90,16 +90,16 @@ bool TransactionDecision::has_work() const {
   return std::ranges::any_of(work, [](const std::string& part) { return !part.empty(); });
 }
 
-Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
+Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t command_bytes,
                         const StepAnswer& grant) {
   if (needs.level > grant.level)
     return Error{
         "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
         "first"};
-  if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
+  if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra_bytes > grant.room_bytes)
     return Error{std::string(no_room_error(row))};
   // An UNLOCK that is too large to be received would leave the slots locked forever.
-  if (work_bytes + kUnlockHeadBytesMax > grant.step_bytes_max) return Error{kPartBeyondBuffers};
+  if (command_bytes + kUnlockHeadBytesMax > grant.step_bytes_max) return Error{kPartBeyondBuffers};
   return {};
 }
 

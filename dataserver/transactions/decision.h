@@ -32,9 +32,9 @@ std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);
 
 // Checks that a shard will be able to execute its commands of a transaction. The check comes before the
-// commit, because a shard cannot refuse the commands afterwards. `work_bytes` is the encoded size of the
+// commit, because a shard cannot refuse the commands afterwards. `command_bytes` is the encoded size of the
 // commands. On failure, the error's message is the reply for the client.
-Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
+Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t command_bytes,
                         const StepAnswer& grant);
 
 // Decides what each shard has to execute. `probe_replies` are the replies to the reads that

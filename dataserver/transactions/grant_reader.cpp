@@ -38,7 +38,7 @@ std::vector<UnixMs> expiries_of_watched(Store& store, const std::vector<std::str
 
 }  // namespace
 
-void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
+void LockedKeyReader::read(const LockRequest& request, StepAnswer& grant) {
   Store& store = shard_.store();
   if (request.is_for_group) compare_watched(request.step.watched, grant);
   grant.watched_expiries = expiries_of_watched(store, request.step.watched, grant.lock_time);
@@ -54,7 +54,7 @@ void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
   if (!request.copied.empty()) add_copies(request, grant);
 }
 
-void GrantReader::compare_watched(const std::vector<std::string>& watched, StepAnswer& grant) {
+void LockedKeyReader::compare_watched(const std::vector<std::string>& watched, StepAnswer& grant) {
   if (watched.empty() || broken("lock-ignores-watch")) return;
   const Database selected = shard_.store().database();
   shard_.store().select({});
@@ -66,7 +66,7 @@ void GrantReader::compare_watched(const std::vector<std::string>& watched, StepA
   shard_.store().select(selected);
 }
 
-void GrantReader::add_copies(const LockRequest& request, StepAnswer& grant) {
+void LockedKeyReader::add_copies(const LockRequest& request, StepAnswer& grant) {
   Store& store = shard_.store();
   const auto find = [&](const std::string& key) {
     return is_in_grant(key, grant) ? store.find(store.hash(key, {}), grant.lock_time, Use::kWrite) : Place();
@@ -93,7 +93,7 @@ void GrantReader::add_copies(const LockRequest& request, StepAnswer& grant) {
   grant.copies = bundle.take();
 }
 
-void GrantReader::record_copy(std::string_view key, std::size_t bytes) {
+void LockedKeyReader::record_copy(std::string_view key, std::size_t bytes) {
   if (bytes < limits::kCopyWarningBytes && large_copy_.bytes == 0) return;
   const MonoTime now = clock_.turn_time();
   if (now >= large_copy_until_ || printable(key) == large_copy_.name) large_copy_ = {};
@@ -105,7 +105,7 @@ void GrantReader::record_copy(std::string_view key, std::size_t bytes) {
   log::warn("{}", large_copy_.warning());
 }
 
-std::string GrantReader::run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
+std::string LockedKeyReader::run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
   std::vector<std::string_view> args;
   const CommandRow* row =
       decode_arguments(encoded, args) && args.size() > 1 ? find_command_row(args) : nullptr;

@@ -1,4 +1,4 @@
-// GrantReader reads the keys that a LOCK request asks about, and adds the results to the answer that grants
+// LockedKeyReader reads the keys that a LOCK request asks about, and adds the results to the answer that grants
 // the lock. The results are copies of keys, replies to read commands, key sizes, and the watched keys that
 // have changed. The keys of a locked slot cannot change, so the leader reads them without going through the
 // log.
@@ -12,9 +12,9 @@
 
 namespace ringhold {
 
-class GrantReader {
+class LockedKeyReader {
  public:
-  GrantReader(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
+  LockedKeyReader(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
   // Adds the results for `request` to the answer `grant`. Precondition: the lock is held, and `grant` already
   // has its time, its limits and the missing slots.

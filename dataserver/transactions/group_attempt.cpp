@@ -123,10 +123,11 @@ void GroupAttempt::on_lock_conflict(std::size_t share) {
 
 void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
   const bool lacks_copies = std::ranges::any_of(grants, &LockGrant::lacks_copies);
-  if (!lacks_copies && !members_.has_large_copies()) return on_copied(std::move(grants));
+  if (!lacks_copies && !members_.has_large_copies()) return on_copies_ready(std::move(grants));
   CopyPlan copies = plan_fetch(plan_, grants);
   if (may_hold_copies(copies))
-    return lacks_copies ? fetch_copies(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
+    return lacks_copies ? fetch_copies(std::move(grants), std::move(copies))
+                        : on_copies_ready(std::move(grants));
   for (std::size_t share = 0; share < grants.size(); ++share) {
     if (copies.largest_key.empty() || share == copies.share_of_largest)
       members_.on_too_large(share, printable(copies.largest_key));
@@ -150,22 +151,23 @@ void GroupAttempt::fetch_copies(std::vector<LockGrant> grants, CopyPlan copies) 
   if (members_.participants().empty()) return release_and_finish();
   long_work_since_ = home_.world.clock.turn_time();
   fetched_copies_ = make_store_for_copies(shard_.store().memory_limits());
-  prepare_store(*fetched_copies_);
+  configure_copy_store(*fetched_copies_);
   const auto failed = [this](std::size_t share, const StepAnswer& answer) {
     members_.on_share_failed(share, answer);
     release_and_finish();
   };
   fetch_ = std::make_unique<CopyFetch>(
       home_, plan_, *fetched_copies_,
-      CopyFetch::Hooks{.loaded = [this](std::vector<LockGrant> loaded) { on_copied(std::move(loaded)); },
-                       .failed = failed,
-                       .refused = [this](std::string_view error) { refuse_all(error); }});
+      CopyFetch::Hooks{
+          .loaded = [this](std::vector<LockGrant> loaded) { on_copies_ready(std::move(loaded)); },
+          .failed = failed,
+          .refused = [this](std::string_view error) { refuse_all(error); }});
   fetch_->begin(locks_.id(), std::move(grants), std::move(copies));
 }
 
 // The store gets the hash seed of the transaction's first slot, so that a scan in one script can continue
 // from the cursor that another script returned. Scripts share their locks only if they have the same seed.
-void GroupAttempt::prepare_store(Store& store) const {
+void GroupAttempt::configure_copy_store(Store& store) const {
   const std::vector<TransactionPtr>& all = members_.all();
   const auto script =
       std::ranges::find_if(all, [](const TransactionPtr& one) { return runs_scripts(one->row()); });
@@ -180,18 +182,18 @@ void GroupAttempt::refuse_all(std::string_view error) {
 
 // --- the decision ---
 
-void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
+void GroupAttempt::on_copies_ready(std::vector<LockGrant> grants) {
   decision_ = std::make_shared<GroupDecision>(members_.plan(), std::move(grants), home_.max.group_bytes);
-  plan_.runs_at_home() ? decide_when_possible() : decide();
+  plan_.runs_at_home() ? decide_when_memory_allows() : decide();
 }
 
-void GroupAttempt::decide_when_possible() {
+void GroupAttempt::decide_when_memory_allows() {
   shard_.work().when_idle(until_released_guard_.wrap([this] {
     // Even a short script may write megabytes, so wait until earlier decisions have freed their memory.
     if (home_.decided_bytes < home_.max.decided_bytes &&
         shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
-    home_.steps.retry_later(until_released_guard_.wrap([this] { decide_when_possible(); }));
+    home_.steps.retry_later(until_released_guard_.wrap([this] { decide_when_memory_allows(); }));
   }));
 }
 
@@ -209,18 +211,18 @@ void GroupAttempt::decide() {
     work();
     return on_decided();
   }
-  if (fetched_copies_ == nullptr) prepare_store(*scratch);
+  if (fetched_copies_ == nullptr) configure_copy_store(*scratch);
   deciding_since_ = home_.world.clock.now();
   phase_deadline_ = deciding_since_ + limits::kCopyRunTimeMax;
   if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
   paused_member_ = SIZE_MAX;
-  script_timer_ = home_.world.scheduler.make_timer([this] { check_script(); });
+  script_timer_ = home_.world.scheduler.make_timer([this] { stop_script_if_too_slow(); });
   script_timer_->start(limits::kMemberRunTime);
 }
 
 // A script counts as slow only if two consecutive checks find it running. The first pause may be due to the
 // time that earlier transactions have used.
-void GroupAttempt::check_script() {
+void GroupAttempt::stop_script_if_too_slow() {
   if (phase_ != Phase::kDeciding) return;
   script_timer_->start(limits::kMemberRunTime);
   const std::size_t member = decision_->running_member();

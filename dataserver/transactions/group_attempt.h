@@ -49,17 +49,17 @@ class GroupAttempt {
   bool may_hold_copies(const CopyPlan& copies);
   void fetch_copies(std::vector<LockGrant> grants, CopyPlan copies);
   // Gives a store for copies the hash seed and the encoding settings of this shard.
-  void prepare_store(Store& store) const;
+  void configure_copy_store(Store& store) const;
   void refuse_all(std::string_view error);
 
   // Called when all copies of keys have arrived, or when none is needed.
-  void on_copied(std::vector<LockGrant> grants);
+  void on_copies_ready(std::vector<LockGrant> grants);
   // Calls decide() once no script is running, and earlier decisions have freed enough memory.
-  void decide_when_possible();
+  void decide_when_memory_allows();
   // Determines the commands that each shard has to execute. This runs the scripts, on copies of their keys.
   void decide();
   // Stops a paused script if it has run for too long.
-  void check_script();
+  void stop_script_if_too_slow();
   void on_decided();
   // Reserves the memory that is still needed on each shard, starting at index `share` of the plan, and then
   // commits.
@@ -94,9 +94,9 @@ class GroupAttempt {
   // The commands for each shard. A paused script shares this object, because the script may outlive the
   // attempt.
   std::shared_ptr<GroupDecision> decision_;
-  // Calls check_script(). Null unless a script has paused.
+  // Calls stop_script_if_too_slow(). Null unless a script has paused.
   std::unique_ptr<Timer> script_timer_;
-  // The index of the transaction whose script was running at the last call of check_script().
+  // The index of the transaction whose script was running at the last call of stop_script_if_too_slow().
   std::size_t paused_member_ = 0;
   // The number of bytes that this object has added to TransactionHome::decided_bytes.
   std::size_t decided_bytes_ = 0;

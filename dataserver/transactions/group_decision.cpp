@@ -27,7 +27,7 @@ void GroupDecision::decide(const CopyRun::Environment& environment, const Clock&
   const std::vector<bool> watches_expired_key = find_expired_watches();
   for (std::size_t member = 0; member < members_.size() && !is_full(); ++member) {
     const TransactionPlan& plan = plan_->plan_of(member);
-    if (members_[member].fate == Fate::kAbsent || writes_.conflicts_with(plan)) continue;
+    if (members_[member].fate == Fate::kAbsent || written_keys_.conflicts_with(plan)) continue;
     if (watches_expired_key[member]) {
       accept_with_nil(member);
       continue;
@@ -44,9 +44,9 @@ void GroupDecision::decide(const CopyRun::Environment& environment, const Clock&
 
 // The transaction that exceeds the size limit is still accepted, so that its work is not wasted.
 bool GroupDecision::is_full() const {
-  return bytes_ >= bytes_max_ || std::ranges::any_of(shard_totals_, [this](const ShardTotals& total) {
-           return total.growth_bytes >= bytes_max_;
-         });
+  return accepted_bytes_ >= bytes_max_ ||
+         std::ranges::any_of(shard_totals_,
+                             [this](const ShardTotals& total) { return total.growth_bytes >= bytes_max_; });
 }
 
 // --- WATCH ---
@@ -130,7 +130,7 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   const TransactionPlan& plan = plan_->plan_of(member);
   std::vector<std::string_view> replies;
   if (!plan.move) return replies;
-  for (const ElementMove::Probe& probe : plan.move->probes(writes_.taken_before(*plan.move))) {
+  for (const ElementMove::Probe& probe : plan.move->probes(written_keys_.taken_before(*plan.move))) {
     const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
     const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
     // The reply may be missing, because a shard skips the remaining reads once their replies have become
@@ -140,7 +140,7 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   }
   // A target of the wrong type is an error only if the source exists, and an earlier transaction may have
   // created or deleted the source.
-  if (replies[1].starts_with('-') && writes_.has(plan.move->source)) return std::nullopt;
+  if (replies[1].starts_with('-') && written_keys_.has(plan.move->source)) return std::nullopt;
   return replies;
 }
 
@@ -158,7 +158,7 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   }
   for (std::size_t own = 0; own < bytes.size(); ++own) {
     const std::size_t share = planned.shares[own];
-    if (shard_totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
+    if (shard_totals_[share].command_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
         shard_totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
       return std::nullopt;
   }
@@ -168,30 +168,30 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
 // Returns true if the transaction stays within the limits when it is added to those already accepted.
 // decide_transaction() has already checked the transaction on its own.
 bool GroupDecision::fits_in_group(std::size_t member, const TransactionDecision& decision) const {
-  if (accepted_.empty()) return true;
+  if (accepted_members_.empty()) return true;
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
     const std::size_t share = plan_->members[member].shares[own];
     ShareNeeds needs = decision.needs[own];
     needs.raise_level(kLevelOfGroups);
     needs.bytes += shard_totals_[share].growth_bytes;
-    const std::size_t work_bytes = shard_totals_[share].work_bytes + decision.work[own].size();
-    if (!check_part(*plan_->plan_of(member).row, needs, work_bytes, grants_[share])) return false;
+    const std::size_t command_bytes = shard_totals_[share].command_bytes + decision.work[own].size();
+    if (!check_part(*plan_->plan_of(member).row, needs, command_bytes, grants_[share])) return false;
   }
-  return bytes_ + decision.bytes() <= outcome_bytes_max();
+  return accepted_bytes_ + decision.bytes() <= outcome_bytes_max();
 }
 
 void GroupDecision::accept_member(std::size_t member, TransactionDecision decision,
                                   std::span<const std::uint64_t> reply_bytes) {
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
     ShardTotals& total = shard_totals_[plan_->members[member].shares[own]];
-    if (!decision.work[own].empty()) total.work_bytes += kVarintBytesMax + decision.work[own].size();
+    if (!decision.work[own].empty()) total.command_bytes += kVarintBytesMax + decision.work[own].size();
     total.growth_bytes += decision.needs[own].bytes;
     total.reply_bytes += reply_bytes[own];
   }
-  if (member < last_dependent_member_ && decision.has_work()) writes_.add(plan_->plan_of(member));
+  if (member < last_dependent_member_ && decision.has_work()) written_keys_.add(plan_->plan_of(member));
   if (member + 1 < members_.size()) grow_measured_keys(member, decision);
-  bytes_ += decision.bytes();
-  accepted_.push_back(member);
+  accepted_bytes_ += decision.bytes();
+  accepted_members_.push_back(member);
   members_[member] = {Fate::kAccepted, {}, std::move(decision)};
 }
 
@@ -224,7 +224,7 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
       // A string counts as one element. A command with an offset may add far more bytes than its arguments
       // have.
       if (id == CommandId::kSetrange || command.row->group == CommandGroup::kBitmap)
-        size.element_bytes = size.bytes = std::max(size.bytes, needs.largest_extra);
+        size.element_bytes = size.bytes = std::max(size.bytes, needs.largest_extra_bytes);
       size.element_bytes = id == CommandId::kAppend ? size.bytes : std::max(size.element_bytes, added);
     }
   }
@@ -243,7 +243,7 @@ CommitStep GroupDecision::take_commit() {
     if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
   }
   CommitStep step;
-  for (const std::size_t member : accepted_) {
+  for (const std::size_t member : accepted_members_) {
     TransactionDecision& decision = members_[member].decision;
     TransactionOutcome::Member& logged = step.outcome.members.emplace_back();
     logged.reply_shape = std::move(decision.reply_shape);
@@ -256,7 +256,7 @@ CommitStep GroupDecision::take_commit() {
       logged.shares.push_back({static_cast<std::size_t>(part - locked.begin()), !decision.work[own].empty()});
     }
   }
-  if (std::ranges::all_of(shard_totals_, [](const ShardTotals& total) { return total.work_bytes == 0; }))
+  if (std::ranges::all_of(shard_totals_, [](const ShardTotals& total) { return total.command_bytes == 0; }))
     return step;
   for (const std::size_t share : locked) {
     step.not_before = std::max(step.not_before, grants_[share].archive_time);

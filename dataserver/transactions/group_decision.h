@@ -50,9 +50,9 @@ class GroupDecision {
   // --- after decide() ---
   Member& member(std::size_t position) { return members_[position]; }
   // Returns the indexes of the transactions that will be committed.
-  const std::vector<std::size_t>& accepted() const { return accepted_; }
+  const std::vector<std::size_t>& accepted() const { return accepted_members_; }
   // Returns the total size of the commands, replies and Pub/Sub messages of the accepted transactions.
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return accepted_bytes_; }
   // Returns the number of bytes that must still be reserved on a shard, or 0 if the lock came with enough
   // memory.
   std::uint64_t bytes_to_reserve(std::size_t share) const;
@@ -63,7 +63,7 @@ class GroupDecision {
  private:
   // What the accepted transactions together require of one shard.
   struct ShardTotals {
-    std::size_t work_bytes = 0;      // The encoded size of the commands that the shard has to execute.
+    std::size_t command_bytes = 0;   // The encoded size of the commands that the shard has to execute.
     std::uint64_t growth_bytes = 0;  // The amount of memory that those commands may add.
     std::uint64_t reply_bytes = 0;   // The estimated total size of the replies.
   };
@@ -100,13 +100,13 @@ class GroupDecision {
   std::vector<LockGrant> grants_;
   std::vector<Member> members_;
   std::vector<ShardTotals> shard_totals_;
-  std::vector<std::size_t> accepted_;  // See accepted().
-  std::size_t bytes_max_;              // The limit for `bytes_`, and for the growth of each shard.
-  std::size_t bytes_ = 0;              // See bytes().
+  std::vector<std::size_t> accepted_members_;  // See accepted().
+  std::size_t bytes_max_;           // The limit for `accepted_bytes_`, and for the growth of each shard.
+  std::size_t accepted_bytes_ = 0;  // See bytes().
   // The keys that the accepted transactions write.
-  GroupWrites writes_;
+  GroupWrites written_keys_;
   // The index of the last transaction that uses copies, reads of elements or WATCH. The writes of later
-  // transactions cannot cause a conflict, so they are not added to `writes_`.
+  // transactions cannot cause a conflict, so they are not added to `written_keys_`.
   std::size_t last_dependent_member_ = 0;
   // The time after which no further transaction may start to run on key copies. Nullopt until the copies are
   // loaded.

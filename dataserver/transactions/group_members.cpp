@@ -35,7 +35,7 @@ GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<
                                                                     : AttemptHistory::Copies::kMedium);
   if (members.size() > 1 && !broken("copy-behind-part")) {
     std::stable_partition(
-        members.begin() + (oldest.was_deferred ? 1 : 0), members.end(),
+        members.begin() + (oldest.was_left_for_next_group ? 1 : 0), members.end(),
         [](const PlannedTransaction& one) { return one.command->plan.depends_on_locked_state(); });
   }
   std::vector<PlannedCommandPtr> commands;
@@ -75,7 +75,7 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
     } else if (answer.verdict != StepVerdict::kRefused) {
       on_step_failed(member, planned.shard, answer);
     } else if (plan_->plan_of(position).row->is_read_only() && !planned.only_reads) {
-      split_or_refuse(member, answer.text);  // The shard may be refusing only writes.
+      shrink_group_or_refuse(member, answer.text);  // The shard may be refusing only writes.
     } else {
       member.refuse(answer.text);
     }
@@ -104,7 +104,7 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
     const std::vector<std::string>& copied = plan_->share_of(position, planned.shard).copied;
     if (copied.empty() && !key.empty()) continue;
     if (has_large_copies_ || (transactions_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
-      split_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
+      shrink_group_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
     } else {
       // This transaction's writes alone would reach the size limit of a commit, so copying keys for the other
       // transactions would be wasted.
@@ -123,7 +123,7 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
   for (const std::size_t member : plan_->shares[share].members) {
     if (!is_participating(member)) continue;
     answer.verdict == StepVerdict::kTooLarge
-        ? split_or_refuse(*transactions_[member], no_room_error(*plan_->plan_of(member).row))
+        ? shrink_group_or_refuse(*transactions_[member], no_room_error(*plan_->plan_of(member).row))
         : on_step_failed(*transactions_[member], plan_->shares[share].shard, answer);
   }
 }
@@ -132,11 +132,12 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
 // the request was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
   if (answer.failure == StepFailure::kTransient) return member.pause(home_.steps.lock_timeout_reason(shard));
-  split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
-                                                                         : std::string_view(answer.text));
+  shrink_group_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge
+                                     ? kCopiesBeyondBuffers
+                                     : std::string_view(answer.text));
 }
 
-void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view error) {
+void GroupMembers::shrink_group_or_refuse(OpenTransaction& member, std::string_view error) {
   if (transactions_.size() == 1) return member.refuse(error);
   member.history().group_size_max = transactions_.size() / 2;
   member.set_stage(Stage::kWaiting);
@@ -165,7 +166,7 @@ void GroupMembers::end_decision(GroupDecision& decision) {
     if (decided.fate == Fate::kRefused) member.refuse(decided.error);
     if (decided.fate == Fate::kTooSlow) member.history().group_size_max = 1;
     if (decided.fate != Fate::kDeferred) continue;
-    member.history().was_deferred = true;
+    member.history().was_left_for_next_group = true;
     ++deferred_count_;
   }
 }
@@ -190,8 +191,8 @@ CommitStep GroupMembers::begin_commit(GroupDecision& decision) {
 
 void GroupMembers::on_committed(const Id128& attempt, const StepAnswer& answer) {
   std::size_t in_outcome = 0;
-  for (const auto& [member, has_shares] : committed_) {
-    if (answer.verdict == StepVerdict::kDone && has_shares) {
+  for (const auto& [member, has_shard_commands] : committed_) {
+    if (answer.verdict == StepVerdict::kDone && has_shard_commands) {
       member->complete(attempt, in_outcome++);
     } else if (!answer.offenders.empty()) {
       member->set_stage(Stage::kWaiting);

@@ -64,7 +64,7 @@ class GroupMembers {
   using Stage = OpenTransaction::Stage;
   struct CommittedMember {
     OpenTransaction* member = nullptr;
-    bool has_shares = false;  // True if some shard has commands to execute for the transaction.
+    bool has_shard_commands = false;  // True if some shard has commands to execute for the transaction.
   };
 
   bool is_participating(std::size_t member) const {
@@ -75,7 +75,7 @@ class GroupMembers {
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
   // Makes the transaction try again in a group of half the size. If the transaction was alone already,
   // refuses it with `error`.
-  void split_or_refuse(OpenTransaction& member, std::string_view error);
+  void shrink_group_or_refuse(OpenTransaction& member, std::string_view error);
 
   TransactionHome& home_;
   const AttemptKind kind_;

@@ -12,22 +12,23 @@ unsigned GroupWrites::change_of_source(const ElementMove& move) {
 void GroupWrites::add(const TransactionPlan& plan) {
   if (const std::optional<ElementMove>& move = plan.move) {
     const bool is_set = move->from == ElementMove::From::kSet;
-    keys_[move->source].changes |= change_of_source(*move);
-    ++keys_[move->source].taken;
-    keys_[move->target].changes |= is_set ? kSetChanged : kPushed;
+    written_keys_[move->source].changes |= change_of_source(*move);
+    ++written_keys_[move->source].taken;
+    written_keys_[move->target].changes |= is_set ? kSetChanged : kPushed;
     if (!is_set) return;
     moved_set_elements_.emplace(move->source, move->element);
     moved_set_elements_.emplace(move->target, move->element);
     return;
   }
-  for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) keys_[key].changes |= kOnCopy;
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/true))
+    written_keys_[key].changes |= kOnCopy;
   for (const std::string_view key : plan.written_keys(/*on_copies=*/false))
-    keys_[key].changes |= kByShardCommand;
+    written_keys_[key].changes |= kByShardCommand;
 }
 
 bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
-  const auto found = keys_.find(key);
-  return found != keys_.end() && (found->second.changes & ~harmless) != 0;
+  const auto found = written_keys_.find(key);
+  return found != written_keys_.end() && (found->second.changes & ~harmless) != 0;
 }
 
 // A transaction that watches a key which an earlier transaction writes is deferred. It cannot simply be
@@ -54,8 +55,8 @@ bool GroupWrites::conflicts_with(const ElementMove& move) const {
 }
 
 std::size_t GroupWrites::taken_before(const ElementMove& move) const {
-  const auto found = keys_.find(move.source);
-  return found == keys_.end() || broken("moves-share-element") ? 0 : found->second.taken;
+  const auto found = written_keys_.find(move.source);
+  return found == written_keys_.end() || broken("moves-share-element") ? 0 : found->second.taken;
 }
 
 }  // namespace ringhold

@@ -20,7 +20,7 @@ class GroupWrites {
   // new locks.
   bool conflicts_with(const TransactionPlan& plan) const;
   // Returns true if an earlier transaction may have written the key.
-  bool has(std::string_view key) const { return keys_.contains(key); }
+  bool has(std::string_view key) const { return written_keys_.contains(key); }
   // Returns the number of elements that earlier moves have taken from the move's source.
   std::size_t taken_before(const ElementMove& move) const;
 
@@ -46,7 +46,7 @@ class GroupWrites {
   bool conflicts_with(const ElementMove& move) const;
 
   // The keys that may have been written.
-  std::map<std::string_view, KeyChanges> keys_;
+  std::map<std::string_view, KeyChanges> written_keys_;
   // Pairs of a set's key and an element that was moved into or out of that set.
   std::set<std::pair<std::string_view, std::string_view>> moved_set_elements_;
 };

@@ -32,16 +32,17 @@ void LockRecovery::ask_coordinator(const SlotLock& lock) {
       guard_.wrap([this, attempt = claim.attempt, since = granted_at(lock)](const StepAnswer& answer) {
         if (answer.verdict != StepVerdict::kUnknown) return void(queried_attempts_.erase(attempt));
         shard_.locks().end_long_work(attempt);
-        steps_.retry_later(guard_.wrap([this, attempt] { queried_attempts_.erase(attempt); }), since);
+        step_sender_.retry_later(guard_.wrap([this, attempt] { queried_attempts_.erase(attempt); }), since);
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
     // A failed leader may leave many waiting LOCKs behind, and each would hold the slot for kLockAskAfter.
     if (!broken("dead-locks-granted")) participant_.return_waiting_locks(home);
-    steps_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), done);
+    step_sender_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}),
+                      done);
   };
-  steps_.send(steps_.shard_or_successor(claim.home, claim.home_slot), StepKind::kAsk,
-              encode_step(AskStep{claim.attempt}), guard_.wrap(answered));
+  step_sender_.send(step_sender_.shard_or_successor(claim.home, claim.home_slot), StepKind::kAsk,
+                    encode_step(AskStep{claim.attempt}), guard_.wrap(answered));
 }
 
 void LockRecovery::report_waits(WaitReport& waits) const {
@@ -50,7 +51,7 @@ void LockRecovery::report_waits(WaitReport& waits) const {
   const SlotLock& oldest =
       *std::ranges::min_element(locks, {}, [](const auto& one) { return one.second->time; })->second;
   waits.add(WaitName("slot-lock"), granted_at(oldest), "slot {} is locked by a transaction of shard '{}'",
-            oldest.claim.slots.front().value, steps_.name_of(oldest.claim.home));
+            oldest.claim.slots.front().value, step_sender_.name_of(oldest.claim.home));
 }
 
 }  // namespace ringhold

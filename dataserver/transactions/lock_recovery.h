@@ -14,7 +14,7 @@ namespace ringhold {
 class LockRecovery {
  public:
   LockRecovery(const World& world, LocalShard& shard, StepSender& steps, Participant& participant)
-      : world_(world), shard_(shard), steps_(steps), participant_(participant) {}
+      : world_(world), shard_(shard), step_sender_(steps), participant_(participant) {}
 
   // Call this every limits::kHousekeepingInterval, and when the leader has changed.
   void tick();
@@ -27,7 +27,7 @@ class LockRecovery {
 
   World world_;
   LocalShard& shard_;
-  StepSender& steps_;
+  StepSender& step_sender_;
   Participant& participant_;
   // The ids of the locks for which ask_coordinator() is in progress. tick() does not ask about these locks
   // again.

@@ -113,7 +113,8 @@ MonoTime OpenTransaction::send_back_time() const {
     return history_.copies == AttemptHistory::Copies::kSmall ? arrived_at_ + time / 2 : deadline_;
   if (has_been_sent_back()) return arrived_at_ + time / 3;
   // The transaction may have used most of its deadline before it arrived.
-  const auto needed = std::min<MonoTime::duration>(3 * home_.group_time, shard_.locks().deadline() / 2);
+  const auto needed =
+      std::min<MonoTime::duration>(3 * home_.last_group_duration, shard_.locks().deadline() / 2);
   return std::min(arrived_at_ + time / 3, deadline_ - needed);
 }
 

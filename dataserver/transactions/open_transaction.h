@@ -32,9 +32,9 @@ struct AttemptHistory {
   // True if the transaction has found one of its slots locked by another transaction.
   bool was_blocked_by_lock = false;
   // True if a group has left the transaction for the next group, because of a conflict or a size limit.
-  bool was_deferred = false;
+  bool was_left_for_next_group = false;
   // True if the transaction has entered the coordinator's queue, whose memory limit it then counts towards.
-  bool was_queued = false;
+  bool is_charged_to_queue = false;
 };
 
 class OpenTransaction {

@@ -19,12 +19,13 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
     if (const auto step = decode_step<ReserveStep>(body))
       return write_reservations_.reserve(*step, std::move(answered));
   } else if (kind == StepKind::kCopy) {
-    if (auto step = decode_step<CopyStep>(body)) return copies_.copy(std::move(*step), std::move(answered));
+    if (auto step = decode_step<CopyStep>(body))
+      return copy_source_.copy(std::move(*step), std::move(answered));
   } else if (kind == StepKind::kAsk) {
     if (const auto step = decode_step<AskStep>(body)) return answer_ask(*step, std::move(answered));
   }
-  log_.answer_later(std::move(answered),
-                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kPermanent});
+  step_log_.answer_later(std::move(answered),
+                         {.text = "ERR malformed step of a transaction", .failure = StepFailure::kPermanent});
 }
 
 // --- LOCK ---
@@ -38,7 +39,7 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   open.arrived_at = world_.clock.now();
   open.request = std::move(request);
   open.slots = open.request.step.claim.slots;
-  if (open.request.is_for_group) leave_out_slots(open);
+  if (open.request.is_for_group) remove_unavailable_slots(open);
   if (open.slots.empty() || shard_.state().locks().locks().contains(attempt) ||
       !shard_.locks().blocks_lock(open.slots))
     return submit_lock(attempt);
@@ -67,11 +68,12 @@ void Participant::wait_in_line(PendingLock& open) {
                                     .go = guard_.wrap(go)});
 }
 
-bool Participant::leave_out_slots(PendingLock& open) {
+bool Participant::remove_unavailable_slots(PendingLock& open) {
   SlotSet abandoned;
   for (const auto& [attempt, held] : shard_.state().locks().locks()) {
     const LockClaim& claim = held->claim;
-    const bool is_abandoned = watch_.is_silent(claim.home) || shard_.locks().is_stuck(claim.slots.front());
+    const bool is_abandoned =
+        shard_watch_.is_silent(claim.home) || shard_.locks().is_stuck(claim.slots.front());
     if (!is_abandoned || attempt == open.request.step.claim.attempt) continue;
     for (const Slot slot : claim.slots) abandoned.set(slot.value);
   }
@@ -87,13 +89,14 @@ void Participant::tick() {
   for (auto& [attempt, open] : pending_locks_) {
     if (open.is_submitted || !open.request.is_for_group) continue;
     has_waiting_group = true;
-    if (leave_out_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
+    if (remove_unavailable_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
   }
   if (has_waiting_group) {
-    for (const auto& [attempt, held] : shard_.state().locks().locks()) watch_.expect_answer(held->claim.home);
+    for (const auto& [attempt, held] : shard_.state().locks().locks())
+      shard_watch_.expect_answer(held->claim.home);
   }
   write_reservations_.tick();
-  copies_.drop_ended();
+  copy_source_.drop_ended();
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
@@ -145,7 +148,7 @@ void Participant::submit_lock(const Id128& attempt) {
   // Evict now, because keys of locked slots cannot be evicted, and a busy slot is unlocked only briefly
   // between two locks.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
-  log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
+  step_log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
     const PendingLock& logged = pending_locks_.at(attempt);
     shard_.locks().end_lock(logged.slots);
     if (answer.verdict == StepVerdict::kDone) add_to_grant(logged.request, answer);
@@ -159,9 +162,9 @@ void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
   reserved_memory_.resize(waiting_lock_bytes_ -= pending_locks_.at(attempt).charged_bytes);
   std::vector<StepAnswered> senders = std::move(pending_locks_.extract(attempt).mapped().senders);
   // Only the most recent sender is still waiting for the answer.
-  log_.answer_later(std::move(senders.back()), std::move(answer));
+  step_log_.answer_later(std::move(senders.back()), std::move(answer));
   senders.pop_back();
-  for (StepAnswered& earlier : senders) log_.answer_later(std::move(earlier), {});
+  for (StepAnswered& earlier : senders) step_log_.answer_later(std::move(earlier), {});
 }
 
 void Participant::add_missing_slots(const LockRequest& request, std::span<const Slot> locked,
@@ -192,7 +195,7 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   const std::size_t free_reply_bytes =
       std::min(shard_.state().locks().free_reply_bytes(), world_.network.memory().limit());
   grant.reply_room_bytes = std::max(free_reply_bytes / 16, limits::kGroupRepliesBytesMin);
-  reader_.read(request, grant);
+  locked_key_reader_.read(request, grant);
 }
 
 void Participant::add_times(const PendingLock& lock, StepAnswer& grant) {
@@ -210,12 +213,13 @@ void Participant::add_times(const PendingLock& lock, StepAnswer& grant) {
 
 void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnswered answered) {
   reject_if_waiting(step.attempt);
-  log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
-              guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
-                write_reservations_.release(attempt);
-                copies_.drop_ended();
-                if (answered) answered(std::move(answer));
-              }));
+  step_log_.submit(
+      StepKind::kUnlock, std::string(body), step.not_before,
+      guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
+        write_reservations_.release(attempt);
+        copy_source_.drop_ended();
+        if (answered) answered(std::move(answer));
+      }));
 }
 
 // --- ASK ---
@@ -224,16 +228,16 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 // COMMIT. Logging the question reveals whether a COMMIT was submitted earlier, and proves that this server is
 // still the leader.
 void Participant::answer_ask(const AskStep& step, StepAnswered answered) {
-  if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
+  if (step.attempt.is_none()) return step_log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =
       shard_.state().locks().outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
   if (running_attempts_.contains(step.attempt) || has_outcome)
-    return log_.answer_later(std::move(answered), {StepVerdict::kTaken});
-  log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));
+    return step_log_.answer_later(std::move(answered), {StepVerdict::kTaken});
+  step_log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));
 }
 
 StepAnswer Participant::answer_to_poll() {
-  if (shard_.serving_term() == 0 || log_.is_stalled() || shard_.work().is_busy_for(limits::kPollAfter))
+  if (shard_.serving_term() == 0 || step_log_.is_stalled() || shard_.work().is_busy_for(limits::kPollAfter))
     return {};
   return {.verdict = StepVerdict::kDone, .level = shard_.state().level()};
 }

@@ -22,7 +22,7 @@ class Participant {
   // `running` holds the ids of the two-phase commits that this server coordinates and that may still commit.
   Participant(const World& world, LocalShard& shard, StepLog& log, ShardWatch& watch,
               const std::set<Id128>& running)
-      : world_(world), shard_(shard), log_(log), watch_(watch), running_attempts_(running) {}
+      : world_(world), shard_(shard), step_log_(log), shard_watch_(watch), running_attempts_(running) {}
 
   // Handles one encoded request of a coordinator, and passes the answer to `answered`, which may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
@@ -31,11 +31,13 @@ class Participant {
   void return_waiting_locks(const Id128& home);
   // Call this at regular intervals, and when a shard has stopped answering.
   void tick();
-  bool is_idle() const { return pending_locks_.empty() && write_reservations_.empty() && copies_.empty(); }
+  bool is_idle() const {
+    return pending_locks_.empty() && write_reservations_.empty() && copy_source_.empty();
+  }
   // Returns the memory reservations for the writes of transactions.
   const ReservedRoom& room() const { return write_reservations_; }
   // Returns the largest key that a transaction has recently copied from this shard, if that key is large.
-  CopiedKey large_copy() const { return reader_.large_copy(); }
+  CopiedKey large_copy() const { return locked_key_reader_.large_copy(); }
 
  private:
   // A LOCK that is waiting for its slots or is in the log. The same LOCK may arrive again in the meantime.
@@ -57,7 +59,7 @@ class Participant {
   // Narrows a LOCK that several transactions share, so that one unavailable slot does not hold up all of
   // them. It removes the slots that are migrating, and the slots whose current lock will not end soon.
   // Returns true if the shard has any lock that will not end soon.
-  bool leave_out_slots(PendingLock& open);
+  bool remove_unavailable_slots(PendingLock& open);
   void reject_if_waiting(Id128 attempt);
   // Returns the error with which this shard must refuse the LOCK, or an empty string.
   std::string_view refusal_reason(const LockStep& step);
@@ -78,17 +80,17 @@ class Participant {
 
   World world_;
   LocalShard& shard_;
-  StepLog& log_;
-  ShardWatch& watch_;
+  StepLog& step_log_;
+  ShardWatch& shard_watch_;
   const std::set<Id128>& running_attempts_;
   std::map<Id128, PendingLock> pending_locks_;  // Keyed by attempt id.
-  ReservedRoom write_reservations_{world_.clock, shard_, log_};
+  ReservedRoom write_reservations_{world_.clock, shard_, step_log_};
   // The memory that the waiting LOCK requests use.
   std::size_t waiting_lock_bytes_ = 0;
   BufferMemory::Reservation reserved_memory_{world_.network.memory()};
   // Answers the requests for pages of large copies.
-  CopySource copies_{world_.clock, shard_, log_};
-  GrantReader reader_{world_.clock, shard_};
+  CopySource copy_source_{world_.clock, shard_, step_log_};
+  LockedKeyReader locked_key_reader_{world_.clock, shard_};
   Guard guard_;
 };
 

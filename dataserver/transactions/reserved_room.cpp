@@ -29,14 +29,14 @@ std::uint64_t ReservedRoom::bytes_granted_to_new_lock() const {
 }
 
 void ReservedRoom::reserve(const ReserveStep& step, StepAnswered answered) {
-  if (!is_locked(step.attempt)) return log_.answer_later(std::move(answered), {StepVerdict::kLost});
+  if (!is_locked(step.attempt)) return step_log_.answer_later(std::move(answered), {StepVerdict::kLost});
   if (reservations_.contains(step.attempt))
-    return log_.answer_later(std::move(answered), {StepVerdict::kDone});
+    return step_log_.answer_later(std::move(answered), {StepVerdict::kDone});
   const auto earlier =
-      std::ranges::find(waiting_, step.attempt, [](const Request& one) { return one.step.attempt; });
-  if (earlier != waiting_.end())
-    return log_.answer_later(std::exchange(earlier->answered, std::move(answered)), {});
-  waiting_.push_back({step, clock_.turn_time(), std::move(answered)});
+      std::ranges::find(waiting_requests_, step.attempt, [](const Request& one) { return one.step.attempt; });
+  if (earlier != waiting_requests_.end())
+    return step_log_.answer_later(std::exchange(earlier->answered, std::move(answered)), {});
+  waiting_requests_.push_back({step, clock_.turn_time(), std::move(answered)});
   serve_waiting_requests();
 }
 
@@ -55,20 +55,20 @@ void ReservedRoom::tick() {
 }
 
 void ReservedRoom::serve_waiting_requests() {
-  for (; !waiting_.empty(); waiting_.pop_front()) {
-    Request& request = waiting_.front();
-    const std::optional<StepVerdict> verdict = verdict_on(request);
+  for (; !waiting_requests_.empty(); waiting_requests_.pop_front()) {
+    Request& request = waiting_requests_.front();
+    const std::optional<StepVerdict> verdict = decide_request(request);
     if (!verdict) return;
     if (*verdict == StepVerdict::kDone) {
       last_reserved_at_ = clock_.turn_time();
       reservations_[request.step.attempt] = {request.step.bytes, last_reserved_at_};
       reserved_bytes_ += request.step.bytes;
     }
-    log_.answer_later(std::move(request.answered), {*verdict});
+    step_log_.answer_later(std::move(request.answered), {*verdict});
   }
 }
 
-std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) const {
+std::optional<StepVerdict> ReservedRoom::decide_request(const Request& request) const {
   if (!shard_.leads() || !is_locked(request.step.attempt)) return StepVerdict::kLost;
   const std::uint64_t bytes = request.step.bytes;
   const MonoTime stuck_since = clock_.turn_time() - limits::kReserveTimeout;
@@ -84,9 +84,9 @@ std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) cons
 }
 
 void ReservedRoom::report_waits(WaitReport& waits) const {
-  if (!waiting_.empty())
-    waits.add(WaitName("transaction-memory"), waiting_.front().since,
-              "{} transactions across shards wait for memory", waiting_.size());
+  if (!waiting_requests_.empty())
+    waits.add(WaitName("transaction-memory"), waiting_requests_.front().since,
+              "{} transactions across shards wait for memory", waiting_requests_.size());
 }
 
 }  // namespace ringhold

@@ -15,7 +15,8 @@ namespace ringhold {
 
 class ReservedRoom {
  public:
-  ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
+  ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log)
+      : clock_(clock), shard_(shard), step_log_(log) {}
 
   // Returns how many bytes the holder of the newest lock may write without reserving more memory.
   std::uint64_t bytes_granted_to_new_lock() const;
@@ -27,7 +28,7 @@ class ReservedRoom {
   // Drops the reservations of locks that have ended, and answers the waiting requests that can be decided
   // now.
   void tick();
-  bool empty() const { return reservations_.empty() && waiting_.empty(); }
+  bool empty() const { return reservations_.empty() && waiting_requests_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
@@ -43,7 +44,7 @@ class ReservedRoom {
 
   void serve_waiting_requests();
   // Returns the answer to a request for memory, or nullopt if the request has to wait.
-  std::optional<StepVerdict> verdict_on(const Request& request) const;
+  std::optional<StepVerdict> decide_request(const Request& request) const;
   bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
   // Returns the number of bytes between --max-memory and the hard memory limit above it.
   std::uint64_t margin_bytes() const;
@@ -54,10 +55,10 @@ class ReservedRoom {
 
   Clock& clock_;
   LocalShard& shard_;
-  StepLog& log_;
+  StepLog& step_log_;
   std::map<Id128, Reservation> reservations_;  // Keyed by attempt id.
   std::uint64_t reserved_bytes_ = 0;           // The total size of `reservations_`.
-  std::deque<Request> waiting_;                // The requests that wait for memory, oldest first.
+  std::deque<Request> waiting_requests_;       // The requests that wait for memory, oldest first.
   MonoTime last_reserved_at_{};
 };
 

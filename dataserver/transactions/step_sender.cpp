@@ -13,16 +13,16 @@ std::string_view step_error(const StepAnswer& answer) {
 }
 
 void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered) {
-  answered = watch_.track(shard, std::move(answered));
+  answered = shard_watch_.track(shard, std::move(answered));
   if (shard == shard_.served_shard()) return participant_.handle(kind, body, std::move(answered));
-  if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
+  if (remote_step_sender_ == nullptr) remote_step_sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
   const auto args = step_arguments(kind, id, body);
   answer_callbacks_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
     if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) log_failure(shard, answer);
     answered(std::move(answer));
   };
-  sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
+  remote_step_sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
 }
 
 // The answer is deferred, because the router calls this function in the middle of its own work.

@@ -19,7 +19,7 @@ class StepSender final : private ReplySink {
  public:
   StepSender(const World& world, LocalShard& shard, Router& router, Participant& participant,
              ShardWatch& watch)
-      : world_(world), shard_(shard), router_(router), participant_(participant), watch_(watch) {}
+      : world_(world), shard_(shard), router_(router), participant_(participant), shard_watch_(watch) {}
 
   // Sends an encoded request to the leader of `shard`, and passes the answer to `answered`, which may be
   // empty. Precondition: this server has a topology.
@@ -49,7 +49,7 @@ class StepSender final : private ReplySink {
   LocalShard& shard_;
   Router& router_;
   Participant& participant_;
-  ShardWatch& watch_;
+  ShardWatch& shard_watch_;
   // The callback of each unanswered request to another shard, keyed by request id.
   std::map<std::uint64_t, StepAnswered> answer_callbacks_;
   // The id of the last request to another shard.
@@ -60,7 +60,7 @@ class StepSender final : private ReplySink {
   // Runs the due tasks in `retries_`. Created on first use.
   std::unique_ptr<Timer> retry_timer_;
   // Sends the requests to other shards through the router. Created on first use.
-  std::unique_ptr<Sender> sender_;
+  std::unique_ptr<Sender> remote_step_sender_;
   Guard guard_;
 };
 

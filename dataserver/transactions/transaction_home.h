@@ -27,7 +27,7 @@ struct TransactionHome {
   CopyTurns large_copies{world.scheduler, max.large_copy_permits};
   // The total size of the writes that have been decided but are not committed yet.
   std::size_t decided_bytes = 0;
-  MonoTime::duration group_time{};  // How long the last group of transactions from the queue took.
+  MonoTime::duration last_group_duration{};  // How long the last group of transactions from the queue took.
   // The store for copies of keys, created on first use. A paused script keeps it alive.
   std::shared_ptr<Store> scratch = nullptr;
 };

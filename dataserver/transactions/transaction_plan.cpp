@@ -152,7 +152,7 @@ void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
   // Any write might unpack a compact collection, or grow a large value into its next size class. Few writes
   // do, so only the largest such growth is counted.
   const std::uint64_t extra = effects.growth.extra_bytes;
-  if (extra > std::max(limits::kUnpackedBytesMax, largest_extra)) largest_extra = extra;
+  if (extra > std::max(limits::kUnpackedBytesMax, largest_extra_bytes)) largest_extra_bytes = extra;
   for (const std::string_view argument : args) bytes += argument.size() + limits::kGrowthPerWordBytes;
 }
 

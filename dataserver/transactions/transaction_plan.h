@@ -23,7 +23,7 @@ struct ShareNeeds {
   std::uint64_t bytes = 0;  // The number of bytes that the commands may add.
   // The largest amount of memory that any one command may need beyond the size of its arguments
   // (Growth::extra_bytes). The shard must have room for this amount too, but does not reserve it.
-  std::uint64_t largest_extra = 0;
+  std::uint64_t largest_extra_bytes = 0;
 
   void raise_level(ReleaseLevel needed) { level = std::max(level, needed); }
   void add(const CommandRow& row, CommandArguments args);

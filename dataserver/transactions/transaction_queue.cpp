@@ -79,7 +79,8 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
 
 // If `goes_first` is true, the transaction goes ahead of others that arrived in the same event-loop turn.
 void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
-  if (transaction->is_open() && !transaction->history().was_queued) charge_memory_or_refuse(*transaction);
+  if (transaction->is_open() && !transaction->history().is_charged_to_queue)
+    charge_memory_or_refuse(*transaction);
   if (!transaction->is_open()) return forget(*transaction);
   const MonoTime position = transaction->queue_time();
   waiting_.emplace_hint(goes_first ? waiting_.lower_bound(position) : waiting_.upper_bound(position),
@@ -93,7 +94,7 @@ void TransactionQueue::charge_memory_or_refuse(OpenTransaction& transaction) {
       transaction.has_been_sent_back() || transaction.bytes() < limits::kSmallTransactionBytes;
   if (queued_bytes_ >= home_.world.network.memory().limit() / 8 * (is_preferred ? 3U : 2U))
     return transaction.refuse(text_of_error(kNoBufferMemory));
-  transaction.history().was_queued = true;
+  transaction.history().is_charged_to_queue = true;
   reserved_memory_.resize(queued_bytes_ += bytes_in_queue(transaction));
 }
 
@@ -108,7 +109,8 @@ void TransactionQueue::resume_later(const TransactionPtr& transaction) {
 }
 
 void TransactionQueue::forget(OpenTransaction& transaction) {
-  if (transaction.history().was_queued) reserved_memory_.resize(queued_bytes_ -= bytes_in_queue(transaction));
+  if (transaction.history().is_charged_to_queue)
+    reserved_memory_.resize(queued_bytes_ -= bytes_in_queue(transaction));
   for (const Slot slot : transaction.slots()) --transactions_per_slot_[slot.value];
 }
 
@@ -161,7 +163,8 @@ void TransactionQueue::start_group() {
     OpenTransaction& transaction = *position->second;
     const bool contends = std::ranges::any_of(
         transaction.slots(), [this](Slot slot) { return contended_slots_.test(slot.value); });
-    if ((contends && contenders >= contenders_max_) || !group.accepts(transaction) || !is_ready(transaction))
+    if ((contends && contenders >= contending_transactions_max_) || !group.accepts(transaction) ||
+        !is_ready(transaction))
       continue;
     const std::optional<bool> may_join = may_join_group(transaction);
     if (!may_join.has_value() && !group.empty()) continue;
@@ -193,21 +196,23 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, QueueBlocking bloc
   if (blocking == QueueBlocking::kItsSlots) {
     for (const Slot slot : members.all().front()->slots()) slots_tried_alone_.reset(slot.value);
   } else if (blocking == QueueBlocking::kAll) {
-    home_.group_time = home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
-    limit_contenders(members);
+    home_.last_group_duration =
+        home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
+    update_contention_limit(members);
   }
   start_group_soon();
 }
 
 // Limits how many transactions on contended slots start together. If only a few get through each time,
 // planning and locking for all the others again would take quadratic time.
-void TransactionQueue::limit_contenders(const GroupMembers& members) {
+void TransactionQueue::update_contention_limit(const GroupMembers& members) {
   const std::size_t settled = members.all().size() - members.deferred_count();
-  const std::size_t wanted = members.deferred_count() > 0 ? 2 * settled : 4 * contenders_max_;
-  contenders_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::group_members_max);
-  if (contenders_max_ == limits::group_members_max) contended_slots_.reset();
+  const std::size_t wanted = members.deferred_count() > 0 ? 2 * settled : 4 * contending_transactions_max_;
+  contending_transactions_max_ =
+      std::min(std::max(wanted, limits::kGroupMembersMin), limits::group_members_max);
+  if (contending_transactions_max_ == limits::group_members_max) contended_slots_.reset();
   for (const TransactionPtr& member : members.all()) {
-    if (!member->is_open() || !member->history().was_deferred) continue;
+    if (!member->is_open() || !member->history().was_left_for_next_group) continue;
     for (const Slot slot : member->slots()) contended_slots_.set(slot.value);
   }
 }

@@ -52,8 +52,8 @@ class TransactionQueue {
   void start_group();
   void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
   void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
-  // Updates `contended_slots_` and `contenders_max_` after a group of transactions has ended.
-  void limit_contenders(const GroupMembers& members);
+  // Updates `contended_slots_` and `contending_transactions_max_` after a group of transactions has ended.
+  void update_contention_limit(const GroupMembers& members);
 
   TransactionHome& home_;
   WaitingTransactions waiting_;
@@ -71,7 +71,7 @@ class TransactionQueue {
   // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
   SlotSet contended_slots_;
   // The maximum number of transactions in the next group that may use `contended_slots_`.
-  std::size_t contenders_max_ = limits::group_members_max;
+  std::size_t contending_transactions_max_ = limits::group_members_max;
   // When the running group of transactions started, or nullopt if no group is running.
   std::optional<MonoTime> group_started_at_;
   bool is_start_scheduled_ = false;
