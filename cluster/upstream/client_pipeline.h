@@ -11,6 +11,7 @@
 
 namespace ringhold {
 
+// Sends one client's commands to the shards, so that they take effect in the client's order.
 class ClientPipeline final : public Sender {
  public:
   ClientPipeline(Router& router, std::uint64_t client);

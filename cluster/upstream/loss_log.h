@@ -33,6 +33,7 @@ class LossLog {
   void write_repeats();
 
   Write write_;
+  // Writes the line that says how often each line was repeated.
   std::unique_ptr<Timer> summary_timer_;
   std::map<std::string, std::uint64_t> repeat_counts_;  // The number of repeats of each line.
 };

@@ -51,6 +51,7 @@ class RemoteSubscriptions final : private ReplySink {
   struct Subscription {
     std::string name;
     ChannelKind kind = ChannelKind::kChannel;
+    // True if the subscription is registered at every shard.
     bool is_everywhere = false;
     bool is_confirmed = false;  // True once the handler has been told the result of subscribing.
     // The id of the request that registers the subscription at each shard, keyed by shard name. A

@@ -68,6 +68,7 @@ class BlockedClients final : public HeldRequests,
   bool may_be_retry(const Stamp& stamp);
   // Like may_be_retry(), but also true if the original command is still held here and its pop is in the log.
   bool may_have_taken(const Stamp& stamp);
+  // Returns the record of the most recent pop for each client.
   RecentTakes& recent_takes() { return takes_; }
 
   bool may_hide_entries(const Call& call) const override {
@@ -218,6 +219,7 @@ class BlockedClients final : public HeldRequests,
   Store& store_;
   Dispatcher& dispatcher_;
   WaitQueues queues_;
+  // The most recent pop for each client.
   RecentTakes takes_;
   std::size_t executing_count_ = 0;  // The number of woken clients whose commands are being executed.
   // The expiry time of each key before a blocked client popped from it. The key regains this expiry time if

@@ -71,8 +71,8 @@ class BlockedClients::Offers {
   // The end time and the client of each reservation of an element, in ascending order.
   std::deque<std::pair<MonoTime, Id>> claim_deadlines_;
   std::map<QueueName, Claims> claims_by_queue_;
-  // The clients that waited for another client's reservation, which has now ended. send_delayed_first_answers() tells
-  // them whether their key has an element.
+  // The clients that waited for another client's reservation, which has now ended.
+  // send_delayed_first_answers() tells them whether their key has an element.
   std::vector<Id> ready_for_first_answer_;
   std::unique_ptr<Timer> claims_timer_;
   // Clients with a lower id were already waiting when a transaction across shards last released its locks.

@@ -1,7 +1,7 @@
-// LockedKeyReader reads the keys that a LOCK request asks about, and adds the results to the answer that grants
-// the lock. The results are copies of keys, replies to read commands, key sizes, and the watched keys that
-// have changed. The keys of a locked slot cannot change, so the leader reads them without going through the
-// log.
+// LockedKeyReader reads the keys that a LOCK request asks about, and adds the results to the answer that
+// grants the lock. The results are copies of keys, replies to read commands, key sizes, and the watched keys
+// that have changed. The keys of a locked slot cannot change, so the leader reads them without going through
+// the log.
 //
 // Owned by the Participant.
 #pragma once

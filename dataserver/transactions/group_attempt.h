@@ -24,6 +24,7 @@ class GroupAttempt {
   GroupAttempt(const GroupAttempt&) = delete;
   GroupAttempt& operator=(const GroupAttempt&) = delete;
 
+  // Starts locking the slots, as soon as the transactions may hold the copies of keys that they need.
   void begin();
   // Gives up the locks if the transactions have ended or waited too long. Call this after
   // OpenTransaction::check() on each transaction, and when a shard has stopped answering.
@@ -50,6 +51,7 @@ class GroupAttempt {
   void fetch_copies(std::vector<LockGrant> grants, CopyPlan copies);
   // Gives a store for copies the hash seed and the encoding settings of this shard.
   void configure_copy_store(Store& store) const;
+  // Ends all remaining transactions with `error`, and releases the locks.
   void refuse_all(std::string_view error);
 
   // Called when all copies of keys have arrived, or when none is needed.
@@ -60,10 +62,12 @@ class GroupAttempt {
   void decide();
   // Stops a paused script if it has run for too long.
   void stop_script_if_too_slow();
+  // Called when decide() has finished, possibly after a script has paused.
   void on_decided();
   // Reserves the memory that is still needed on each shard, starting at index `share` of the plan, and then
   // commits.
   void reserve_memory_from(std::size_t share);
+  // Submits the COMMIT to this shard's log. That entry decides the transactions.
   void commit();
   void on_committed(const StepAnswer& answer);
 

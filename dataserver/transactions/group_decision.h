@@ -77,7 +77,9 @@ class GroupDecision {
   void accept_with_nil(std::size_t member);
   // Returns false if no more transactions may run on the key copies. The first call loads the copies.
   bool may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock);
+  // Frees the copies of keys, both in the LOCK answers and in the store `scratch`.
   void drop_copies(Store& scratch);
+  // Computes the writes of one transaction, and accepts, defers or refuses the transaction.
   void decide_member(std::size_t member, const CopyRun::Environment& environment);
   // Returns the replies to the reads that an LMOVE or SMOVE has sent with its LOCK requests. Returns nullopt
   // if the transaction has to be committed later, under new locks.
@@ -85,6 +87,7 @@ class GroupDecision {
   // Estimates the size of the transaction's reply from each of its shards. Returns nullopt if a shard has no
   // room for that reply, so that the transaction has to be committed later.
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;
+  // Returns true if the accepted transactions stay within the size limits when this transaction is added.
   bool fits_in_group(std::size_t member, const TransactionDecision& decision) const;
   void accept_member(std::size_t member, TransactionDecision decision,
                      std::span<const std::uint64_t> reply_bytes);

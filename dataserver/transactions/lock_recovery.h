@@ -11,6 +11,7 @@
 
 namespace ringhold {
 
+// Releases the locks on this shard whose transactions have ended without an UNLOCK.
 class LockRecovery {
  public:
   LockRecovery(const World& world, LocalShard& shard, StepSender& steps, Participant& participant)

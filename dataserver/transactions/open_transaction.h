@@ -39,6 +39,8 @@ struct AttemptHistory {
 
 class OpenTransaction {
  public:
+  // A transaction is kPaused until it may try again, kWaiting in the queue, and kInAttempt while a
+  // GroupAttempt locks its slots or prepares its commit. It is kDeciding while its writes are being computed.
   enum class Stage : std::uint8_t { kPaused, kWaiting, kInAttempt, kDeciding, kCommitting, kEnded };
 
   // `ended` is called once, from within a member function, so it must not destroy the transaction directly.

@@ -49,6 +49,7 @@ class TransactionQueue {
   // paused instead.
   std::optional<PlannedTransaction> dequeue_and_plan(WaitingTransactions::iterator position);
   void start_group_soon();
+  // Takes the next transactions from the queue, and starts a two-phase commit for them.
   void start_group();
   void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
   void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
