@@ -10,7 +10,7 @@
 #include "common/base/guard.h"
 #include "common/reactor/buffer_memory.h"
 #include "dataserver/transactions/copy_source.h"
-#include "dataserver/transactions/grant_reader.h"
+#include "dataserver/transactions/locked_key_reader.h"
 #include "dataserver/transactions/reserved_room.h"
 #include "dataserver/transactions/shard_watch.h"
 #include "dataserver/transactions/step_log.h"

@@ -1,4 +1,4 @@
-#include "dataserver/transactions/grant_reader.h"
+#include "dataserver/transactions/locked_key_reader.h"
 
 #include <algorithm>
 
