@@ -34,8 +34,9 @@ bool has_run_scripts(std::string_view arguments) {
   return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
 }
 
-// Sends the client an invalidation for the keys that a command on several slots has read. The owners of those
-// keys do not know the client's link, so they would never report a change.
+// Sends the client an invalidation for the keys that a command on several slots has read. The shards of those
+// keys do not know the client's link. They would never report a change, so the client must not cache the
+// keys.
 void invalidate_reads(TrackedKeys& tracked, const CommandRow& row, Args args) {
   ByteBuffer keys;
   for_each_read_key(row, args, [&keys](std::string_view key) { append_invalidation(keys, {{}, key, 0}); });
@@ -74,10 +75,10 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   if (keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 &&
       fits_into_run(row)) [[likely]]
     return pipeline().submit_to_slot(command, slot_of(args[1], command.database), *this, ticket);
-  submit_uncommon(command, ticket);
+  submit_general_command(command, ticket);
 }
 
-[[gnu::noinline]] void ClusterClient::submit_uncommon(const ClientCommand& command, Ticket ticket) {
+[[gnu::noinline]] void ClusterClient::submit_general_command(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;

@@ -26,12 +26,14 @@ class LossLog {
   LossLog(const LossLog&) = delete;
   LossLog& operator=(const LossLog&) = delete;
 
+  // Logs that elements which were popped from `key` may be lost, for the reason `why`.
   void add(std::string_view key, std::string_view why);
 
  private:
   void write_repeats();
 
   Write write_;
+  // Writes the line that says how often each line was repeated.
   std::unique_ptr<Timer> summary_timer_;
   std::map<std::string, std::uint64_t> repeat_counts_;  // The number of repeats of each line.
 };

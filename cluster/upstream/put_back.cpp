@@ -127,13 +127,13 @@ PutBack::PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient
                  std::vector<std::string> command)
     : router_(router),
       retried_bytes_(retried_bytes),
-      sender_(router, popping_client.client),
+      push_pipeline_(router, popping_client.client),
       database_(popping_client.database),
       session_(popping_client.session),
       command_(std::move(command)),
       retry_timer_(router.world().scheduler.make_timer([this] { send(); })),
       stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
-  sender_.set_tenant(popping_client.tenant);
+  push_pipeline_.set_tenant(popping_client.tenant);
 }
 
 PutBack::~PutBack() {
@@ -157,8 +157,8 @@ void PutBack::send() {
   // client's, and the router repeats this stamp as it repeats a client's.
   const bool is_across_slots = !database_.is_whole() && named_slots(row, args).size() > 1;
   stamp_.sharing = is_across_slots ? StampSharing::kSame : StampSharing::kNone;
-  sender_.submit({row, args, RespVersion::k2, Role::kClient, is_stamped_ ? stamp_ : Stamp(), database_},
-                 *this, 0);
+  push_pipeline_.submit(
+      {row, args, RespVersion::k2, Role::kClient, is_stamped_ ? stamp_ : Stamp(), database_}, *this, 0);
 }
 
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {

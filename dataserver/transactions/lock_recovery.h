@@ -11,24 +11,27 @@
 
 namespace ringhold {
 
+// Releases the locks on this shard whose transactions have ended without an UNLOCK.
 class LockRecovery {
  public:
   LockRecovery(const World& world, LocalShard& shard, StepSender& steps, Participant& participant)
-      : world_(world), shard_(shard), steps_(steps), participant_(participant) {}
+      : world_(world), shard_(shard), step_sender_(steps), participant_(participant) {}
 
   // Call this every limits::kHousekeepingInterval, and when the leader has changed.
   void tick();
   void report_waits(WaitReport& waits) const;
 
  private:
+  // Asks the lock's coordinating shard whether the transaction is over, and releases the lock if it is.
   void ask_coordinator(const SlotLock& lock);
   MonoTime granted_at(const SlotLock& lock) const;
 
   World world_;
   LocalShard& shard_;
-  StepSender& steps_;
+  StepSender& step_sender_;
   Participant& participant_;
-  // The ids of the locks about which a coordinator has been asked, until its answer has been acted on.
+  // The ids of the locks for which ask_coordinator() is in progress. tick() does not ask about these locks
+  // again.
   std::set<Id128> queried_attempts_;
   Guard guard_;
 };
