@@ -1,4 +1,5 @@
 // The part of ShardUpstream that handles runs, which are requests with several commands (run.h).
+#include "cluster/upstream/sender.h"
 #include "cluster/upstream/shard_upstream.h"
 
 #include "common/base/limits.h"
