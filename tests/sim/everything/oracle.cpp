@@ -8,6 +8,7 @@
 
 #include "common/command/effects.h"
 #include "common/command/stream_options.h"
+#include "common/resp/error_kinds.h"
 #include "tests/sim/everything/reply_match.h"
 #include "tests/sim/world/memory_caps.h"
 
@@ -212,7 +213,9 @@ void Oracle::take_command(const Call& call, const ReplyValue& reply, const Conte
   } else if (!is_comparable) {
     mark(call, Uncertainty::kUnknown);
   }
-  if (!is_comparable) return;
+  // The limit on a reply's size holds for each slot's part, so a read of several slots may exceed it.
+  const bool has_parts = call.row->is_read_only() && !call.group.database.is_whole() && keys.size() > 1;
+  if (!is_comparable || (has_parts && has_kind(expected, ErrorKind::kReplyTooLarge))) return;
   ++stats_.compared;
   const bool lists_keys = call.row->gather == Gather::kConcat;
   const bool matches = lists_keys ? replies_match(call, certain_keys_in(expected, call.group),
