@@ -379,7 +379,12 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
     return ended.error();
   // The job has succeeded, even if its statistics cannot be fetched.
   const Result<Target> after = survey(cluster_, spec_.name);
-  if (!after) return LoadCounts();
+  if (!after) {
+    counts_warning_ =
+        "all keys were loaded, but the shards could not be asked how many, so the counts are shown as 0: " +
+        after.error().message;
+    return LoadCounts();
+  }
   for (const TargetShard& shard : after->shards) {
     if (has_run(shard, spec_.run)) existing_keys_.add(shard.job->existing);
   }

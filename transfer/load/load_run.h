@@ -95,6 +95,8 @@ class LoadRun {
   // Returns the keys that already existed during a merge, on all shards. The result is valid once end() has
   // succeeded.
   const ExistingKeys& existing_keys() const { return existing_keys_; }
+  // Returns a warning if end() has succeeded without learning the counts, and otherwise an empty string.
+  const std::string& counts_warning() const { return counts_warning_; }
 
  private:
   LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token);
@@ -109,6 +111,7 @@ class LoadRun {
   std::vector<std::unique_ptr<ShardFeed>> feeds_;
   std::vector<ShardMark> marks_;
   ExistingKeys existing_keys_;
+  std::string counts_warning_;
 };
 
 // Begins a job that closes its databases to clients, but sends nothing, so that their keys stay. It waits

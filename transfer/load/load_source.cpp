@@ -327,6 +327,7 @@ class SourceLoad {
           fmt::format("{}. The job stays open: repeat the command to go on, or give it up with --abort",
                       counts.error().message)};
     }
+    if (!run_->counts_warning().empty()) progress_.warn(run_->counts_warning());
     report_counts(*counts, report_);
     if (opened_.moment_by_clock != 0)
       report_.lines.back() += ", as of " + format_time(opened_.moment_by_clock);

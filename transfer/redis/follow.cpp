@@ -319,6 +319,7 @@ class FollowAttempt {
     monitor_.reset();
     const Result<LoadCounts> counts = applier_->end();
     if (!counts) return with_advice(counts.error());
+    if (!run_->counts_warning().empty()) progress_.warn(run_->counts_warning());
     Report report = cut_over_report(*counts);
     report_plan(plan_, /*is_dry_run=*/false, report);
     return report;
