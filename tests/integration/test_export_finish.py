@@ -8,7 +8,7 @@ import types
 
 from harness import workspace
 from harness.case import case, note
-from harness.cluster import Cluster, standalone
+from harness.cluster import Cluster, durable_standalone, standalone
 from harness.keyspace import LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fill, plain_keys, send
 from harness.redis_releases import RealRedis
 from harness.relay import Relay
@@ -97,7 +97,6 @@ def a_repeated_command_does_not_overwrite_the_new_writes():
         done(source, *command)
         assert is_closed(source) and str(ask(source, "FUNCTION", "LOAD", LIBRARY)).startswith("LOADING")
         send(target, ("SET", "key", "written after the switch"))
-        assert expect_untouched(target, lambda: done(source, *command))["repeated"]
         done(source, "export", workspace.new_folder("export") / "dump.rdb", "--finish")
         for words in (command, command[:-1], ("export", target.url + "/0", "--replace")):
             expect_words(expect_untouched(target, lambda: refused(source, *words))["error"], "newer keys", "--replace --again")
@@ -185,7 +184,7 @@ def a_second_export_stops_the_first():
 
 @case(slow=True, variants={"finish": ["--finish"], "copy": []})
 def an_export_that_has_waited_sees_that_another_has_finished(flags):
-    with standalone() as source, RealRedis() as target:
+    with durable_standalone() as source, RealRedis() as target:
         send(source, ("SET", "key", "old"))
         send(target, ("SET", "outdated", 1))
         with Terminal(Transfer(source, "export", target.url, "--replace", *flags, as_json=False).command) as terminal:
@@ -272,5 +271,5 @@ def a_tenant_goes_back_while_the_others_work():
         done(node, "export", "--abort", "--tenant", "shop")
         assert ask(shop, "GET", "key") == b"of the shop" and is_closed(node)
         expect_words(" ".join(node.ringhold("status").stdout.split()), "has closed the cluster to clients", "`ringhold export --abort` opens it")
-        done(node, "restore", "--abort")
+        done(node, "export", "--abort")
         assert ask(node, "GET", "key") == b"shared"

@@ -4,7 +4,7 @@ import random
 
 from harness import certs, workspace
 from harness.case import case
-from harness.cluster import Cluster, standalone
+from harness.cluster import Cluster, durable_standalone, standalone
 from harness.keyspace import FAR_DEADLINE, LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fill, send
 from harness.redis_releases import RealRedis
 from harness.replicas import ReplicatedCluster
@@ -67,7 +67,7 @@ def each_release_takes_all_that_it_can_hold(release):
 
 @case()
 def keys_of_the_target_are_deleted_only_with_leave():
-    with standalone() as source, RealRedis() as target:
+    with durable_standalone() as source, RealRedis() as target:
         send(source, ("SET", "new", 1))
         send(target, ("MSET", "old", 1, "new", 0))
         send(target, ("SET", "of another application", 1), database=5)
@@ -84,7 +84,7 @@ def keys_of_the_target_are_deleted_only_with_leave():
 
 @case()
 def a_person_is_asked_before_keys_are_deleted():
-    with standalone() as source, RealRedis() as target:
+    with durable_standalone() as source, RealRedis() as target:
         send(source, ("SET", "new", 1))
         send(target, ("SET", "old", 1))
         for answer, status, key in (("n", 1, b"old"), ("y", 0, b"new")):
@@ -176,7 +176,7 @@ def passwords_and_tls():
     secret, port = "p@ss-of-the-target", workspace.free_port()
     own = dict(zip(certs.good().server_flags()[::2], certs.good().server_flags()[1::2]))
     tls = ("--tls-port", port, "--tls-cert-file", own["--cert"], "--tls-key-file", own["--key"], "--tls-ca-cert-file", tls_flags()[1])
-    with standalone() as source, RealRedis("redis7", *tls, password=secret) as target:
+    with durable_standalone() as source, RealRedis("redis7", *tls, password=secret) as target:
         send(source, ("SET", "key", 1))
         expect_words(refused(source, "export", target.url)["error"], "needs a password", "ringhold export --help")
         expect_words(refused(source, "export", target.url, env={"RINGHOLD_TARGET_PASSWORD": "wrong"})["error"], "refused the password")

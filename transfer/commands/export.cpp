@@ -2,6 +2,7 @@
 // transfer/export/README.md lists the steps, and what a failure of each step leaves behind.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -19,19 +20,45 @@ bool has_succeeded(const Result<Report>& report) {
   return report && report->failure.empty();
 }
 
+// Adds the lines that say what a successful --finish has covered, and what it has not.
+void describe_finish(const ClosingJob& closing, std::uint64_t skipped, Report& report) {
+  if (const std::string others = closing.describe_keys_left_out(); !others.empty())
+    report.lines.push_back("not exported: the keys in " + others);
+  report.lines.push_back(fmt::format(
+      "the export has every acknowledged write{}{}, and {} stays closed",
+      closing.closes_everything() ? "" : " to " + closing.subject(),
+      skipped == 0 ? "" : fmt::format(" except for the {} that --skip has left out", counted(skipped, "key")),
+      closing.closes_everything() ? "the cluster" : "that part"));
+}
+
+// Clients' URLs often end with /0, and a user who copies one does not mean to leave other databases behind.
+Result<void> check_url_leaves_out_nothing(const std::string& destination, const ClosingJob& closing) {
+  const Result<RedisUrl> url = parse_redis_url(destination);
+  if (!url || !url->database || !closing.leaves_out_neighbours()) return {};
+  return Error{
+      fmt::format("the URL ends with /{0}, which would leave out the keys in {1}; nothing was changed. "
+                  "Remove /{0} to export "
+                  "all databases, or say --database {0} in its place",
+                  *url->database, closing.describe_keys_left_out())};
+}
+
 // Runs the steps of an export. `closing` closes the cluster to clients, and is null without --finish.
 Result<Report> export_keys(const Context& context, ExportDestination& destination, ClosingJob* closing) {
   const bool is_dry_run = context.request.load.is_dry_run;
-  Result<std::optional<Report>> prepared = destination.prepare();
-  if (!prepared) return prepared.error();
-  if (*prepared) return std::move(**prepared);
+  if (const Result<void> whole = closing != nullptr
+                                     ? check_url_leaves_out_nothing(context.request.places.front(), *closing)
+                                     : Result<void>();
+      !whole)
+    return whole.error();
+  if (const Result<void> prepared = destination.prepare(); !prepared) return prepared.error();
   if (const Result<void> free = closing != nullptr ? closing->check_can_close() : Result<void>(); !free)
     return free.error();
   ExportSource source(context);
   if (is_dry_run || (closing != nullptr && !closing->is_closed())) {
     if (const Result<void> taken = source.refresh(); !taken) return taken.error();
     Result<Report> plan = destination.dry_run(source);
-    if (has_succeeded(plan) && closing != nullptr) plan->lines.emplace_back("would close the cluster first");
+    if (has_succeeded(plan) && closing != nullptr)
+      plan->lines.push_back(fmt::format("would close {} first", closing->subject()));
     if (is_dry_run || !has_succeeded(plan)) return plan;
   }
   Result<void> done = closing != nullptr ? closing->close(context.progress) : Result<void>();
@@ -44,12 +71,36 @@ Result<Report> export_keys(const Context& context, ExportDestination& destinatio
   if (done) done = destination.commit();
   if (!done) return done.error();
   report->fields.flag("finished", closing != nullptr);
-  if (closing != nullptr)
-    report->lines.emplace_back("the export has every acknowledged write, and the cluster stays closed");
+  if (closing != nullptr) describe_finish(*closing, destination.skipped_keys(), *report);
   return report;
 }
 
 }  // namespace
+
+Result<void> check_may_overwrite(const Context& context, bool is_unfinished) {
+  const Request& request = context.request;
+  if (request.load.again || !request.from.empty()) return {};
+  const Result<Target> target = survey(context.cluster);
+  if (!target) return target.error();
+  const std::string& name = request.places.front();
+  // Every finished export counts, whatever its destination was, because one server or file has many names.
+  if (const LoadJob* finished = find_finished_export(*target, DatabaseSet::all())) {
+    const bool is_other_part = is_redis_url(name) && !request.load.selection.source_tenant().empty();
+    return Error{fmt::format(
+        "`ringhold {}` has finished, so {} may have newer keys than the cluster; nothing was changed. {}To "
+        "overwrite them all the same, say --replace --again",
+        finished->spec.title, name,
+        is_other_part ? "To keep them, export the tenant into an empty database with --database 0=N. " : "")};
+  }
+  const auto is_durable = [](const TargetShard& shard) { return shard.info.is_durable; };
+  if (!request.finish || is_unfinished || std::ranges::all_of(target->shards, is_durable)) return {};
+  // The advice is not --again, because that would stay in the command line when the user repeats it.
+  return Error{
+      fmt::format("{} may have newer keys than the cluster, because caches forget in a crash that an export "
+                  "has finished; "
+                  "nothing was changed. If its keys are outdated, {}, and repeat the command",
+                  name, is_redis_url(name) ? "delete them with FLUSHDB" : "delete the file")};
+}
 
 Report export_report(std::string_view verb, std::string_view destination, const ExportSource::Counts& counts,
                      std::uint64_t bytes, UnixMs time) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "transfer/commands/export_source.h"
@@ -15,12 +14,14 @@ namespace ringhold::transfer {
 class ExportDestination {
  public:
   virtual ~ExportDestination() = default;
-  // Makes the checks that do not depend on the keys. Returns a report if there is nothing left to do.
-  virtual Result<std::optional<Report>> prepare() = 0;
+  // Makes the checks that do not depend on the keys.
+  virtual Result<void> prepare() = 0;
   // Reads all keys, and reports what write() would do. It changes nothing, and calling it is optional.
   virtual Result<Report> dry_run(ExportSource& source) = 0;
   // Writes all keys. The destination does not count as complete until commit() is called.
   virtual Result<Report> write(ExportSource& source) = 0;
+  // Returns the number of keys that write() has left out because of --skip.
+  virtual std::uint64_t skipped_keys() const { return 0; }
   // Marks the destination as complete.
   virtual Result<void> commit() = 0;
   // Cleans up after any of the functions above has failed. If the destination is left incomplete, returns a
@@ -31,6 +32,10 @@ class ExportDestination {
 std::unique_ptr<ExportDestination> make_file_destination(const Context& context);
 // Returns a destination for a running Redis. `closing` is null if the export reads an archive.
 std::unique_ptr<ExportDestination> make_redis_destination(const Context& context, ClosingJob* closing);
+
+// Fails if the export must not overwrite its destination, because applications may have switched to it.
+// `is_unfinished` is true if the destination has the marker of an unfinished export.
+Result<void> check_may_overwrite(const Context& context, bool is_unfinished);
 
 // Returns a report with a line such as "wrote 5 keys and 0 libraries to dump.rdb (1 KB), as of ...".
 Report export_report(std::string_view verb, std::string_view destination, const ExportSource::Counts& counts,

@@ -51,14 +51,15 @@ class FileDestination final : public ExportDestination {
         disk_(context.tasks.world().disk),
         replacement_(disk_, context.request.places.front(), ".unfinished") {}
 
-  Result<std::optional<Report>> prepare() override {
-    if (const Result<void> free = check_path_available(); !free) return free.error();
+  Result<void> prepare() override {
+    if (Result<void> free = check_path_available(); !free) return free;
+    if (Result<void> allowed = check_not_in_use(); !allowed) return allowed;
     // Create the file now, so that a directory that cannot be written is noticed before the cluster is closed
     // to clients.
     if (!context_.request.load.is_dry_run) {
       if (const auto created = create_temporary_file(); !created) return created.error();
     }
-    return std::optional<Report>();
+    return {};
   }
 
   Result<Report> dry_run(ExportSource& source) override {
@@ -76,7 +77,10 @@ class FileDestination final : public ExportDestination {
       static_cast<void>(file.wait_for_append());
       return encoded ? file.sync() : encoded;
     });
-    return written ? Result<Report>(report(source, "wrote")) : written.error();
+    // Another export may have finished in the meantime. commit() cannot check that, because by then this export
+    // counts as finished itself.
+    const Result<void> allowed = written ? check_not_in_use() : written;
+    return allowed ? Result<Report>(report(source, "wrote")) : allowed.error();
   }
 
   Result<void> commit() override {
@@ -99,9 +103,16 @@ class FileDestination final : public ExportDestination {
     if (!found) return found.error();
     if (found->kind == PathInfo::Kind::kDirectory)
       return Error{fmt::format("{} is a directory; name a file, such as dump.rdb in it", path)};
-    if (found->kind == PathInfo::Kind::kFile && context_.request.load.existing != Existing::kReplace)
+    if (found->kind != PathInfo::Kind::kFile) return {};
+    if (context_.request.load.existing != Existing::kReplace)
       return Error{fmt::format("{} exists; to overwrite it, say --replace", path)};
     return {};
+  }
+
+  // A Redis that has loaded the file saves its newer writes to the same path.
+  Result<void> check_not_in_use() const {
+    return disk_.file_exists(replacement_.target()) ? check_may_overwrite(context_, /*is_unfinished=*/false)
+                                                    : Result<void>();
   }
 
   Result<std::unique_ptr<WritableFile>> create_temporary_file() {

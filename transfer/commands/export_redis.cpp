@@ -3,109 +3,23 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <array>
-#include <map>
+#include <optional>
 #include <utility>
 
 #include "common/base/text.h"
-#include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
+#include "transfer/commands/export_contents.h"
 #include "transfer/commands/export_destination.h"
-#include "transfer/export/redis_sender.h"
+#include "transfer/export/redis_libraries.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-// The keys and libraries that one pass over the export's source has found.
-struct ExportContents {
-  struct KeyCounts {
-    std::uint64_t all = 0;
-    std::uint64_t without_expiry = 0;  // The number of keys that cannot expire.
-  };
-  std::array<KeyCounts, kSelectableDatabases> keys{};
-  std::vector<std::string> libraries;
-  std::uint64_t bytes = 0;
-  // The number of keys that the server cannot hold, by reason. Keys that --skip leaves out are not counted.
-  std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
-  // One line of text for each of the first keys that the server cannot hold.
-  std::vector<std::string> incompatible_lines;
-  // The same keys as JSON objects, for the machine-readable report.
-  std::vector<JsonObject> incompatible_fields;
-  // The number of keys that --skip leaves out.
-  std::uint64_t skipped = 0;
-};
-
-// Encodes all keys, and passes them to the sender if there is one.
-class EncodingPass final : public RecordSink {
- public:
-  EncodingPass(const Context& context, const RedisAbilities& abilities, UnixMs time, RedisSender* sender)
-      : context_(context), encoder_(abilities, time, context.request.no_field_deadlines), sender_(sender) {}
-
-  Result<void> take(const Record& record) override {
-    Result<std::optional<EncodedKey>> encoded = encoder_.take(record);
-    if (!encoded) return encoded.error();
-    if (!*encoded) return {};
-    EncodedKey& key = **encoded;
-    if (key.incompatibility) return take_incompatible(record.database, record.key, *key.incompatibility);
-    if (key.has_losses && !std::exchange(has_warned_of_stream_losses_, true))
-      context_.progress.warn(stream_losses_warning(record.key));
-    ExportContents::KeyCounts& keys = contents_.keys.at(record.database);
-    keys = {keys.all + 1, keys.without_expiry + (key.may_expire ? 0 : 1)};
-    contents_.bytes += key.commands.largest_argument() + record.key.size();
-    return sender_ != nullptr ? sender_->send(record.database, std::move(key.commands)) : Result<void>();
-  }
-  Result<void> take_library(std::string_view code) override {
-    contents_.libraries.emplace_back(code);
-    return {};
-  }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    const bool is_skipped = context_.request.load.selection.skips(cause.reason);
-    ++(is_skipped ? contents_.skipped : contents_.incompatible_keys[cause.reason]);
-    if (contents_.incompatible_fields.size() >= limits::kIncompatibleKeysNamedMax) return {};
-    contents_.incompatible_lines.push_back(fmt::format("{} \"{}\" in database {}: {}",
-                                                       is_skipped ? "leaving out" : "cannot export",
-                                                       printable(key), database, cause.detail));
-    JsonObject& fields = contents_.incompatible_fields.emplace_back();
-    fields.text("key", printable(key))
-        .number("database", database)
-        .text("reason", incompatibility_name(cause.reason));
-    return {};
-  }
-
-  Result<ExportContents> read(ExportSource& source) {
-    const auto counts = source.read(*this, sender_ != nullptr ? "sending" : "checking");
-    const Result<void> whole = counts ? encoder_.check_all_complete() : counts.error();
-    if (!whole) return whole.error();
-    return std::move(contents_);
-  }
-
- private:
-  const Context& context_;
-  KeyEncoder encoder_;
-  RedisSender* sender_;
-  ExportContents contents_;
-  bool has_warned_of_stream_losses_ = false;
-};
-
-std::string incompatibility_advice(IncompatibilityKind reason, std::uint64_t keys) {
-  const char* remedy =
-      reason == IncompatibilityKind::kModule ? "use a server that has the JSON module"
-      : reason == IncompatibilityKind::kFieldDeadlines
-          ? "use Redis 7.4 or Valkey 9, say --no-field-deadlines to let the fields last for ever"
-      : reason == IncompatibilityKind::kTooLarge
-          ? "raise the server's proto-max-bulk-len to that size and its "
-            "client-query-buffer-limit to twice as much"
-          : "rename the key";
-  return fmt::format("{}: {}, or leave {} out with --skip {}", counted(keys, "key"), remedy,
-                     keys == 1 ? "it" : "them", incompatibility_name(reason));
-}
-
 // Returns the databases of the destination that the command line allows the export to fill.
 DatabaseSet destination_databases(const Request& request) {
-  DatabaseSet databases = request.load.selection.targets(/*with_one_redis=*/true);
+  const Selection& selection = request.load.selection;
+  DatabaseSet databases = selection.targets(/*with_one_redis=*/selection.source_tenant().empty());
   if (databases.has(kOneRedis))
     databases.add(Database{static_cast<std::uint8_t>(request.one_redis_as.value_or(0))});
   databases.remove(kOneRedis);
@@ -120,33 +34,21 @@ class RedisDestination final : public ExportDestination {
         closing_(closing),
         allowed_databases_(destination_databases(request_)) {}
 
-  Result<std::optional<Report>> prepare() override {
+  Result<void> prepare() override {
     Result<RedisSourceOptions> options = redis_options(context_);
     if (!options) return options.error();
     options_ = std::move(*options);
-    if (const Result<void> connected = connect(); !connected) return connected.error();
-    if (!may_be_in_use() || !request_.finish || !closing_->is_finished_here()) {
-      const Result<void> allowed = check_existing_keys();
-      return allowed ? Result<std::optional<Report>>(std::nullopt) : allowed.error();
-    }
-    Report report;
-    report.lines.push_back(
-        fmt::format("this export has finished before, so nothing was changed, and the cluster stays closed. "
-                    "To overwrite {} "
-                    "with the keys as of {}, say --replace --again",
-                    name(), format_time(closing_->finished()->changed_at)));
-    report.fields.flag("finished", true).flag("repeated", true);
-    return std::optional(std::move(report));
+    const Result<void> connected = connect();
+    return connected ? check_existing_keys() : connected;
   }
 
   Result<Report> dry_run(ExportSource& source) override {
     Result<void> fits = source.try_snapshots([&]() -> Result<void> {
-      Result<ExportContents> read =
-          EncodingPass(context_, target_->abilities(), source.time(), nullptr).read(source);
+      Result<ExportContents> read = read_contents(context_, source, target_->abilities(), nullptr);
       if (read) contents_ = std::move(*read);
       return read ? Result<void>() : read.error();
     });
-    if (fits && !contents_.incompatible_keys.empty()) return incompatible_keys_report();
+    if (fits && !contents_.incompatible_keys.empty()) return incompatible_keys_report(contents_, name());
     if (fits) fits = reconnect_and_check();
     // The user may take hours to confirm, so all checks are repeated after each confirmation.
     while (fits && needs_confirmation()) {
@@ -161,15 +63,22 @@ class RedisDestination final : public ExportDestination {
 
   Result<Report> write(ExportSource& source) override {
     if (Result<Report> plan = dry_run(source); !plan || !plan->failure.empty()) return plan;
-    const Result<void> sent = databases_to_write_.any() ? send_keys(source) : send_libraries();
+    const Result<void> sent =
+        databases_to_write_.any() ? send_keys(source) : load_libraries(*target_, contents_.libraries);
     return sent ? Result<Report>(report(source, /*is_plan=*/false)) : sent.error();
   }
+
+  std::uint64_t skipped_keys() const override { return contents_.skipped; }
 
   Result<void> commit() override { return sender_ ? sender_->end() : Result<void>(); }
 
   std::string clean_up_after_failure() override {
     if (!has_changed_keys_) return {};
-    return name() + " is incomplete, so do not use it; to start over, repeat the command with --replace";
+    return fmt::format(
+        "{} is incomplete, so do not use it; to start over, {}", name(),
+        request_.load.selection.has_match()
+            ? fmt::format("empty its {} with FLUSHDB, and repeat the command", describe(databases_to_write_))
+            : "repeat the command with --replace");
   }
 
  private:
@@ -199,26 +108,22 @@ class RedisDestination final : public ExportDestination {
     return fmt::format("{} in {}", counted(keys, "key"), describe(databases));
   }
 
-  // Returns true if applications may already be writing to the destination. After a successful --finish, the
-  // applications use a Redis, and the cluster's keys are outdated.
-  bool may_be_in_use() const {
-    return closing_ != nullptr && closing_->finished() != nullptr && nonempty_databases_.any() &&
-           !marked_databases_.any() && !request_.load.again;
-  }
-
   Result<void> check_existing_keys() const {
-    if (may_be_in_use())
-      return Error{fmt::format(
-          "`ringhold {}` has finished, so {} may have newer keys than the cluster; nothing was changed. To "
-          "overwrite them all the same, say --replace --again",
-          closing_->finished()->spec.title, name())};
+    // If these databases were exported before, any key shows that applications may use the server. An export
+    // of other databases endangers only the keys that it deletes.
+    const bool is_repeated = closing_ != nullptr && closing_->finished() != nullptr;
+    if (is_repeated ? nonempty_databases_.any() : replaces() && databases_to_empty().any()) {
+      if (Result<void> allowed = check_may_overwrite(context_, marked_databases_.any()); !allowed)
+        return allowed;
+    }
     if (!nonempty_databases_.any() || replaces()) return {};
     return Error{fmt::format(
         "{} has {}{}; nothing was changed. {}", name(), describe_existing(nonempty_databases_),
         marked_databases_.any() ? ", from an export that has not ended" : "",
         request_.load.selection.has_match()
             ? "With --match, export into an empty server or database"
-            : "--replace empties the databases that the export fills, and --replace --dry-run names them")};
+            : "--replace empties the databases that the export fills, and --replace --dry-run names them. "
+              "--database 0=N puts database 0 into an empty database instead")};
   }
 
   Result<void> check_capacity() const {
@@ -237,18 +142,6 @@ class RedisDestination final : public ExportDestination {
                              format_bytes(target_->memory_bytes_max()))};
   }
 
-  Result<void> check_libraries() {
-    if (contents_.libraries.empty()) return {};
-    const Result<std::vector<std::string>> present = target_->libraries();
-    if (!present) return present.error();
-    const auto is_exported = [this](const std::string& code) {
-      return std::ranges::find(contents_.libraries, code) != contents_.libraries.end();
-    };
-    if (replaces() || std::ranges::all_of(*present, is_exported)) return {};
-    return Error{name() +
-                 " has other libraries of functions; --replace overwrites those that have the same names"};
-  }
-
   // Chooses the databases whose keys the export replaces. A database in which the export has no keys may
   // belong to another application, so it is left alone unless the user has named it. A database that an
   // earlier call has chosen stays chosen.
@@ -258,6 +151,9 @@ class RedisDestination final : public ExportDestination {
       const bool is_named = request_.load.selection.chooses_databases() && has_database(database);
       if (contents_.keys[database.number].all > 0 || is_named) databases_to_write_.add(database);
     });
+  }
+
+  void warn_of_kept_databases() const {
     if (const DatabaseSet left = without(nonempty_databases_, databases_to_write_); left.any())
       context_.progress.warn(fmt::format(
           "{} keeps its {}, where the export has none; if they are outdated, delete them with FLUSHDB",
@@ -275,22 +171,13 @@ class RedisDestination final : public ExportDestination {
   Result<void> reconnect_and_check() {
     Result<void> fits = closing_ != nullptr ? closing_->refresh() : Result<void>();
     if (fits) fits = connect();
+    if (fits) choose_databases_to_write();
     if (fits) fits = check_existing_keys();
     if (fits) fits = check_capacity();
-    if (fits) fits = check_libraries();
-    if (fits) choose_databases_to_write();
+    if (fits) fits = check_libraries(*target_, contents_.libraries, replaces());
+    if (fits && replaces() && databases_to_write_.any()) fits = target_->check_permitted({"FLUSHDB", "SYNC"});
+    if (fits) warn_of_kept_databases();
     return fits;
-  }
-
-  Result<void> send_libraries() {
-    for (const std::string& code : contents_.libraries) {
-      const Result<ReplyValue> loaded = target_->call({"FUNCTION", "LOAD", "REPLACE", code});
-      if (!loaded)
-        return Error{
-            loaded.error().message +
-            ". If another library there has a function of the same name, remove it with FUNCTION DELETE"};
-    }
-    return {};
   }
 
   Result<void> send_keys(ExportSource& source) {
@@ -307,8 +194,8 @@ class RedisDestination final : public ExportDestination {
     sender_.emplace(*target_, numbers.front(), std::to_string(context_.tasks.world().rng.next()));
     if (Result<void> begun = sender_->begin(); !begun) return begun;
     has_changed_keys_ = true;
-    if (Result<void> loaded = send_libraries(); !loaded) return loaded;
-    const auto sent = EncodingPass(context_, target_->abilities(), source.time(), &*sender_).read(source);
+    if (Result<void> loaded = load_libraries(*target_, contents_.libraries); !loaded) return loaded;
+    const auto sent = read_contents(context_, source, target_->abilities(), &*sender_);
     if (!sent) return sent.error();
     if (!sent->incompatible_keys.empty())
       return Error{name() + " has changed its settings during the export"};
@@ -334,15 +221,24 @@ class RedisDestination final : public ExportDestination {
                     number, name())};
   }
 
-  Report incompatible_keys_report() const {
-    std::vector<std::string> advice;
-    for (const auto& [reason, keys] : contents_.incompatible_keys)
-      advice.push_back(incompatibility_advice(reason, keys));
-    Report report{.lines = contents_.incompatible_lines};
-    report.fields.list("misfits", contents_.incompatible_fields);
-    report.failure = fmt::format("{} cannot hold all keys, and was not changed. For {}", name(),
-                                 fmt::join(advice, ". For "));
-    return report;
+  // Returns the `ringhold verify` command that compares exactly what this export has copied.
+  std::string verify_command() const {
+    const Selection& selection = request_.load.selection;
+    DatabaseSet others;
+    without(DatabaseSet::shared(), databases_to_write_).for_each([&](Database database) {
+      if (existing(database) > 0) others.add(database);
+    });
+    std::vector<std::string> databases;
+    for (const auto& [number, origin] : contents_.origins) {
+      // A renaming alone does not exclude the other databases.
+      if (others.any() || selection.is_partial()) databases.push_back(std::to_string(number));
+      if (origin != number) databases.push_back(fmt::format("{}={}", number, source_database_name(origin)));
+    }
+    std::string command =
+        "ringhold verify " + name().substr(0, options_.url.database ? name().rfind('/') : name().size());
+    if (!databases.empty()) command += fmt::format(" --database {}", fmt::join(databases, ","));
+    if (!selection.source_tenant().empty()) command += " --tenant " + selection.source_tenant();
+    return command;
   }
 
   Report report(const ExportSource& source, bool is_plan) const {
@@ -363,6 +259,15 @@ class RedisDestination final : public ExportDestination {
       before.push_back(fmt::format("{} {} of {}", is_plan ? "would delete" : "deleted",
                                    describe_existing(databases_to_empty()), name()));
     report.lines.insert(report.lines.begin(), before.begin(), before.end());
+    // Without --finish, the cluster goes on changing, so a comparison would find differences.
+    if (!is_plan && request_.finish && counts.keys > 0) {
+      report.lines.push_back(fmt::format(
+          "to compare both sides, run `{}`{}", verify_command(),
+          contents_.skipped == 0
+              ? ""
+              : fmt::format(", which will report the {} left out", counted(contents_.skipped, "key"))));
+      report.fields.text("verify", verify_command());
+    }
     report.fields.list("plan", plan)
         .number("skipped", contents_.skipped)
         .list("misfits", contents_.incompatible_fields);

@@ -26,6 +26,7 @@ class ExportFilter final : public RecordSink {
     if (!place) return place.error();
     Record placed = record;
     placed.database = place->number;
+    origins_.try_emplace(place->number, selection().number_of(record.database).value_or(record.database));
     keys_ += record.is_last ? 1 : 0;
     return out_.take(placed);
   }
@@ -46,6 +47,7 @@ class ExportFilter final : public RecordSink {
 
   std::uint64_t keys() const { return keys_; }
   std::uint64_t libraries() const { return libraries_; }
+  const ExportSource::Origins& origins() const { return origins_; }
 
  private:
   const Selection& selection() const { return selection_; }
@@ -69,6 +71,7 @@ class ExportFilter final : public RecordSink {
   Selection selection_;
   RecordSink& out_;
   DatabaseSet used_databases_;
+  ExportSource::Origins origins_;
   std::uint64_t keys_ = 0;
   std::uint64_t libraries_ = 0;
 };
@@ -113,7 +116,9 @@ Result<void> ExportSource::open() {
   if (!selection_.source_tenant().empty()) {
     if (Result<void> found = select_source_tenant(source_->read_users(), selection_); !found) return found;
   } else if (source_->has_tenants()) {
-    context_.progress.warn("the keys of tenants are left out: export each with --tenant");
+    context_.progress.warn(
+        "the keys of tenants are left out: export each with --tenant, to a target of its own or into an "
+        "empty database with --database 0=N");
   }
   source_->want_only(selection_.sources());
   return {};
@@ -134,7 +139,7 @@ Result<ExportSource::Counts> ExportSource::read(RecordSink& sink, std::string_vi
   ExportFilter filter(context_, selection_, sink);
   context_.progress.begin(stage);
   if (const Result<void> read = source_->read(filter); !read) return read.error();
-  return Counts{filter.keys(), filter.libraries()};
+  return Counts{filter.keys(), filter.libraries(), filter.origins()};
 }
 
 }  // namespace ringhold::transfer

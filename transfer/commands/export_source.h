@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -15,9 +16,12 @@ namespace ringhold::transfer {
 
 class ExportSource {
  public:
+  // For each database of the destination that has keys, the number by which --database refers to their source.
+  using Origins = std::map<std::uint32_t, SourceDatabase>;
   struct Counts {
     std::uint64_t keys = 0;
     std::uint64_t libraries = 0;
+    Origins origins = {};
   };
 
   explicit ExportSource(const Context& context) : context_(context) {}

@@ -3,23 +3,48 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "transfer/export/limits.h"
 #include "transfer/load/load_run.h"
 
 namespace ringhold::transfer {
+
+namespace {
+
+constexpr std::string_view kWholeCluster = "the cluster";
+
+std::string name_closed_part(DatabaseSet databases, const Layout& layout) {
+  const TenantTable tenants = layout.tenants();
+  if (databases == DatabaseSet::shared())
+    return std::string(tenants.all().empty() ? kWholeCluster : "the cluster without its tenants");
+  return fmt::format("a part of the cluster ({})", describe(databases, tenants));
+}
+
+// Replaces a shard's DISPLACED error, which says nothing to the user, with advice.
+Error explain_displacement(const Error& error) {
+  if (error.message.find(kLoadDisplaced) == std::string::npos) return error;
+  return Error{
+      "another export has taken over, or somebody has used --abort: let the other export end, and repeat the "
+      "command only if that one fails"};
+}
+
+}  // namespace
 
 Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& destination,
                                        Selection selection) {
   Result<Target> target = survey(cluster);
   if (!target) return target.error();
+  DatabaseSet neighbours = DatabaseSet::shared();
   if (const std::string& name = selection.source_tenant(); !name.empty()) {
     const TenantTable tenants = target->layout.tenants();
     const Tenant* tenant = tenants.find(name);
     if (tenant == nullptr)
       return Error{fmt::format("the cluster has no tenant '{}': `ringhold tenant list` names them", name)};
     selection.read_from(*tenant);
+    neighbours = tenant->all_databases();
   }
   // The job's name does not depend on the destination. So an export to another destination takes over the
   // same job, and the cluster stays closed in between.
@@ -28,7 +53,7 @@ Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& dest
                 .has_functions = !selection.is_partial(),
                 .title = fmt::format("export {}{} --finish", destination, selection.text())};
   target->choose_job(spec.name);
-  ClosingJob job(cluster, std::move(spec), checksum(destination) | 1U, std::move(*target));
+  ClosingJob job(cluster, std::move(spec), neighbours, std::move(*target));
   if (const Result<void> quiet = job.check_no_conflicting_job(); !quiet) return quiet.error();
   return job;
 }
@@ -58,18 +83,28 @@ bool ClosingJob::is_closed() const {
 }
 
 const LoadJob* ClosingJob::finished() const {
-  for (const TargetShard& shard : target_.shards) {
-    for (const LoadJob& job : shard.status.jobs) {
-      if (job.is_open() && is_export(job.spec) && job.finish.number != 0 &&
-          job.spec.databases.meets(spec_.databases))
-        return &job;
-    }
-  }
-  return nullptr;
+  return find_finished_export(target_, spec_.databases);
 }
 
-bool ClosingJob::is_finished_here() const {
-  return is_closed() && finished() != nullptr && finished()->finish.number == destination_id_;
+bool ClosingJob::closes_everything() const {
+  return subject() == kWholeCluster;
+}
+
+std::string ClosingJob::subject() const {
+  return name_closed_part(spec_.databases, target_.layout);
+}
+
+DatabaseSet ClosingJob::keys_left_out() const {
+  DatabaseSet closed = spec_.databases;
+  for (const LoadSpec& other : target_.all_open_jobs()) {
+    if (is_export(other)) closed.add(other.databases);
+  }
+  return target_.filled(without(DatabaseSet::all(), closed));
+}
+
+std::string ClosingJob::describe_keys_left_out() const {
+  const DatabaseSet databases = keys_left_out();
+  return databases.any() ? describe(databases, target_.layout.tenants()) : std::string();
 }
 
 // Fails if a restore or import conflicts with the export. An import that follows a Redis always conflicts:
@@ -102,10 +137,10 @@ Result<void> ClosingJob::close(Progress& progress) {
   const bool was_open = target_.open_job() == nullptr;
   has_tried_to_close_ = true;
   Result<Target> closed = begin_without_steps(cluster_, progress, spec_);
-  if (!closed) return closed.error();
+  if (!closed) return explain_displacement(closed.error());
   target_ = std::move(*closed);
   may_reopen_ = was_open;
-  progress.say("the cluster is closed to clients; `ringhold export --abort` opens it again");
+  progress.say(subject() + " is closed to clients; `ringhold export --abort` opens it again");
   return {};
 }
 
@@ -122,20 +157,35 @@ Result<void> ClosingJob::mark_finished() {
   return cluster_.tasks().run_all(target_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) {
     if (!owns_closed_slots(index)) return Result<void>();
     ShardLink link(cluster_, target_.shards[index].name);
+    // Any request number but 0 marks the job as finished.
     const Result<std::string> marked =
-        link.call_for_text({"LOAD", "FINISH", link.shard().id, std::to_string(spec_.run),
-                            std::to_string(destination_id_), "WAIT"});
-    return marked ? Result<void>() : marked.error();
+        link.call_for_text({"LOAD", "FINISH", link.shard().id, std::to_string(spec_.run), "1", "WAIT"});
+    return marked ? Result<void>() : explain_displacement(marked.error());
   });
 }
 
 std::string ClosingJob::reopen() {
   if (!has_tried_to_close_ && target_.open_job() == nullptr) return {};
   const bool is_taken_over = target_.open_job() != nullptr && target_.open_job()->spec.run != spec_.run;
+  std::string closed_part = subject();
+  closed_part.front() = static_cast<char>(std::toupper(closed_part.front()));
   if (may_reopen_ && !is_taken_over && end_run(cluster_, target_, spec_.run, /*is_done=*/false))
-    return "The cluster is open again, and has all its keys";
-  return fmt::format("The cluster {} closed; `ringhold export --abort` opens it with all its keys",
-                     has_tried_to_close_ ? "may still be" : "stays");
+    return closed_part + " is open again, and has all its keys";
+  const char* state = has_tried_to_close_ ? "may still be closed"
+                      : is_closed()       ? "stays closed"
+                                    : "is closed at only some of its shards, and the others accept writes";
+  return fmt::format("{} {}; `ringhold export --abort` opens it with all its keys", closed_part, state);
+}
+
+const LoadJob* find_finished_export(const Target& target, DatabaseSet databases) {
+  for (const TargetShard& shard : target.shards) {
+    for (const LoadJob& job : shard.status.jobs) {
+      if (job.is_open() && is_export(job.spec) && job.finish.number != 0 &&
+          job.spec.databases.meets(databases))
+        return &job;
+    }
+  }
+  return nullptr;
 }
 
 Result<Report> abort_export(Cluster& cluster, const JobChoice& choice) {
@@ -145,7 +195,7 @@ Result<Report> abort_export(Cluster& cluster, const JobChoice& choice) {
   Result<void> outcome;
   static_cast<void>(cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     ShardLink link(cluster, layout->shards[at]);
-    Result<LoadStatus> status = load_status(link);
+    Result<LoadStatus> status = load_status(link, limits::kExportAbortTimeout);
     if (!status) outcome = status.error();
     if (status) target.shards[at] = {.name = link.shard(), .info = {}, .status = std::move(*status)};
     return Result<void>();
@@ -164,16 +214,24 @@ Result<Report> abort_export(Cluster& cluster, const JobChoice& choice) {
         end_run(cluster, {target.layout, {shard}}, shard.job->spec.run, /*is_done=*/false);
     if (!ended) outcome = ended;
   }
-  if (!outcome)
-    return Error{outcome.error().message +
-                 ". The other shards are open; repeat the command when that one is back"};
   Report report;
-  report.fields.flag("aborted", chosen->has_value());
-  report.lines.emplace_back(*chosen ? "the cluster is open again, and has all its keys"
-                                    : "no export has closed the cluster");
+  if (outcome) {
+    report.fields.flag("aborted", chosen->has_value());
+    report.lines.push_back(*chosen ? name_closed_part((*chosen)->databases, *layout) +
+                                         " is open again, and has all its keys"
+                                   : "no export has closed the cluster");
+  } else {
+    report.failure =
+        outcome.error().message + ". The other shards are open; repeat the command when that one is back";
+  }
   if (was_finished)
     report.lines.emplace_back(
         "the export had finished: what was written to Redis since then is not in the cluster");
+  for (const LoadSpec& other : open) {
+    if (other.name == (*chosen)->name) continue;
+    report.lines.push_back(fmt::format("{} stays closed; `ringhold export --abort --job {}` opens it",
+                                       name_closed_part(other.databases, *layout), other.id()));
+  }
   return report;
 }
 

@@ -28,14 +28,19 @@ class ClosingJob {
   // or if any import is following a Redis.
   Result<void> refresh();
 
-  // The next three functions describe the cluster as it was when the shards were last asked. is_closed()
+  // The following functions describe the cluster as it was when the shards were last asked. is_closed()
   // returns true if the exported databases are closed at every shard.
   bool is_closed() const;
   // Returns the job of an earlier --finish that has succeeded for some of the exported databases, or null.
   const LoadJob* finished() const;
-  // Returns true if the last --finish had the same destination, has succeeded, and still keeps every shard
-  // closed.
-  bool is_finished_here() const;
+  // Returns true if the job closes all databases that the cluster's clients can use.
+  bool closes_everything() const;
+  // Names what the job closes, such as "the cluster" or "a part of the cluster (database 3)".
+  std::string subject() const;
+  // Names the databases that have keys and that no export has closed, or returns an empty string.
+  std::string describe_keys_left_out() const;
+  // Returns true if some of those databases belong to the exported tenant, or to no tenant if none is exported.
+  bool leaves_out_neighbours() const { return keys_left_out().meets(neighbours_); }
 
   // Returns the error with which close() would fail, without closing anything.
   Result<void> check_can_close() const;
@@ -52,24 +57,25 @@ class ClosingJob {
   std::string reopen();
 
  private:
-  ClosingJob(Cluster& cluster, LoadSpec spec, std::uint64_t destination_id, Target target)
-      : cluster_(cluster),
-        spec_(std::move(spec)),
-        destination_id_(destination_id),
-        target_(std::move(target)) {}
+  ClosingJob(Cluster& cluster, LoadSpec spec, DatabaseSet neighbours, Target target)
+      : cluster_(cluster), spec_(std::move(spec)), neighbours_(neighbours), target_(std::move(target)) {}
 
   Result<void> check_no_conflicting_job() const;
   // Returns true if the shard owns any slots that the job closes.
   bool owns_closed_slots(std::size_t shard) const;
   bool is_closed_by(std::uint64_t run) const;
+  DatabaseSet keys_left_out() const;
 
   Cluster& cluster_;
   LoadSpec spec_;
-  std::uint64_t destination_id_;
+  DatabaseSet neighbours_;  // The databases that the export would have without --database.
   Target target_;
   bool has_tried_to_close_ = false;
   bool may_reopen_ = false;
 };
+
+// Returns the job of a --finish that has succeeded and still closes some of `databases`, or null.
+const LoadJob* find_finished_export(const Target& target, DatabaseSet databases);
 
 // Implements `ringhold export --abort`, which opens a closed cluster again. It ends no restore or import. The
 // shards that answer are opened even if other shards do not answer.

@@ -13,6 +13,8 @@ inline constexpr std::size_t kExportTransactionBytes = kMiB;
 // How long to wait for a reply. Redis answers nothing while it restores a value of 512 MB or empties a large
 // database.
 inline constexpr auto kExportReplyTimeout = std::chrono::minutes(2);
+// How long --abort waits for a shard before it opens the others without it. This is enough for a failover.
+inline constexpr auto kExportAbortTimeout = std::chrono::seconds(3);
 // The maximum number of hash fields in one HPEXPIREAT.
 inline constexpr std::size_t kExportFieldsPerCommand = 1000;
 // Redis's defaults for proto-max-bulk-len and client-query-buffer-limit. They are assumed if a server hides

@@ -74,30 +74,45 @@ Result<void> RedisTarget::read_databases() {
   return {};
 }
 
-// Finds out which commands the server accepts, by queueing them in a transaction that is then discarded. A
+// Queues the command in a transaction that is then discarded, and returns the server's refusal, if any. A
 // server queues a command only if it knows the command and the user may run it.
+Result<std::optional<ReplyValue>> RedisTarget::probe(std::initializer_list<std::string_view> words) {
+  if (const Result<ReplyValue> begun = call({"MULTI"}); !begun) return begun.error();
+  node_.connection().send(words);
+  Result<ReplyValue> reply = receive();
+  if (!reply) return reply.error();
+  if (const Result<ReplyValue> discarded = call({"DISCARD"}); !discarded) return discarded.error();
+  // An OOM error does not count as a refusal, because a full server accepts the command once it has been
+  // emptied.
+  if (!reply->is_error() || has_code(*reply, "OOM")) return std::optional<ReplyValue>();
+  return std::optional(std::move(*reply));
+}
+
+Result<void> RedisTarget::check_permitted(std::initializer_list<std::string_view> words) {
+  const Result<std::optional<ReplyValue>> refused = probe(words);
+  if (!refused) return refused.error();
+  return *refused ? refusal(*words.begin(), **refused) : Result<void>();
+}
+
 Result<void> RedisTarget::probe_commands() {
   const std::string_view key = kExportMarker;
-  const std::pair<std::vector<std::string_view>, bool*> trials[] = {
-      {{"RESTORE", key, "0", ""}, nullptr},
-      {{"SET", key, "", "XX"}, nullptr},
-      {{"GET", key}, nullptr},
-      {{"DEL", key}, nullptr},
-      {{"HPEXPIREAT", key, "0", "FIELDS", "1", ""}, &abilities_.has_field_deadlines},
-      {{"JSON.SET", key, "$", "0", "XX"}, &abilities_.has_documents}};
-  if (const Result<ReplyValue> begun = call({"MULTI"}); !begun) return begun.error();
-  for (const auto& [words, ability] : trials) {
-    node_.connection().send(words);
-    const Result<ReplyValue> reply = receive();
-    if (!reply) return reply.error();
-    // An OOM error does not count as a refusal, because a full server accepts the command once it has been
-    // emptied.
-    const bool is_accepted = !reply->is_error() || has_code(*reply, "OOM");
-    if (!is_accepted && ability == nullptr) return refusal(words.front(), *reply);
-    if (ability != nullptr) *ability = is_accepted;
-  }
-  const Result<ReplyValue> discarded = call({"DISCARD"});
-  return discarded ? Result<void>() : discarded.error();
+  Result<void> permitted = check_permitted({"RESTORE", key, "0", ""});
+  if (permitted) permitted = check_permitted({"SET", key, "", "XX"});
+  if (permitted) permitted = check_permitted({"GET", key});
+  if (permitted) permitted = check_permitted({"DEL", key});
+  if (!permitted) return permitted;
+  // No narrower key pattern than ~* is likely to match this name.
+  const auto any_key = probe({"RESTORE", "(any key)", "0", ""});
+  if (!any_key) return any_key.error();
+  if (*any_key)
+    return Error{name_ + " allows this user only some keys: give it the key pattern ~*, or export to a file"};
+  const auto field_deadlines = probe({"HPEXPIREAT", key, "0", "FIELDS", "1", ""});
+  if (!field_deadlines) return field_deadlines.error();
+  abilities_.has_field_deadlines = !field_deadlines->has_value();
+  const auto documents = probe({"JSON.SET", key, "$", "0", "XX"});
+  if (!documents) return documents.error();
+  abilities_.has_documents = !documents->has_value();
+  return {};
 }
 
 void RedisTarget::read_size_limits() {

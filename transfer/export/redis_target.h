@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ class RedisTarget {
 
   // Returns the code of the server's function libraries.
   Result<std::vector<std::string>> libraries();
+  // Fails if the server does not know the command, or the user may not run it. The command is not executed.
+  Result<void> check_permitted(std::initializer_list<std::string_view> words);
   // Fails if the server has evicted a key since open().
   Result<void> check_nothing_evicted();
 
@@ -54,6 +57,7 @@ class RedisTarget {
 
   Result<void> check_server();
   Result<void> read_databases();
+  Result<std::optional<ReplyValue>> probe(std::initializer_list<std::string_view> words);
   Result<void> probe_commands();
   void read_size_limits();
 

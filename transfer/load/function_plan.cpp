@@ -49,6 +49,21 @@ Result<FunctionPlan> plan_functions(Cluster& cluster, const FunctionLibraries::C
   return plan;
 }
 
+std::string find_function_conflict(const std::vector<std::string>& added,
+                                   const std::vector<std::string>& present) {
+  NewLibraries libraries;
+  for (const std::string& code : added) {
+    if (const Result<std::string> name = FunctionLibraries::name_of(code))
+      libraries.codes.emplace(*name, code);
+  }
+  FunctionLibraries old;
+  for (const std::string& code : present) {
+    if (const Result<std::string> name = FunctionLibraries::name_of(code)) old.set(*name, code);
+  }
+  ScriptEngine scripts{ScriptEngine::Options{}};
+  return check_new_libraries(libraries, old, scripts);
+}
+
 Result<void> send_functions(LoadRun& run, const FunctionPlan& plan, const std::string& position) {
   for (std::size_t shard = 0; shard < run.shards() && !plan.is_empty(); ++shard) {
     if (run.is_done(shard)) continue;

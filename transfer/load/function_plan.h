@@ -25,6 +25,11 @@ Result<FunctionLibraries::Codes> read_libraries(Cluster& cluster);
 Result<FunctionPlan> plan_functions(Cluster& cluster, const FunctionLibraries::Codes& source,
                                     Existing existing, bool replaces_all);
 
+// Returns the error that a server with the libraries `present` would give for loading `added` with REPLACE, or
+// an empty string. Both hold the libraries' code.
+std::string find_function_conflict(const std::vector<std::string>& added,
+                                   const std::vector<std::string>& present);
+
 // Sends the plan to all shards, which store `position` as the job's progress. This is idempotent.
 Result<void> send_functions(LoadRun& run, const FunctionPlan& plan, const std::string& position);
 

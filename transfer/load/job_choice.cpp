@@ -63,6 +63,12 @@ Error no_such_job(const std::vector<LoadSpec>& open) {
   return Error{"no such job is open; nothing was changed. These are: " + list_jobs(open)};
 }
 
+Error closed_by_export_error(const LoadSpec& job) {
+  return Error{
+      fmt::format("`ringhold {}` has closed the cluster: open it with `ringhold export --abort --job {}`",
+                  job.title, job.id())};
+}
+
 Result<Report> abort_load(Cluster& cluster, const JobChoice& choice) {
   Result<Target> target = survey(cluster);
   if (!target) return target.error();
@@ -76,6 +82,7 @@ Result<Report> abort_load(Cluster& cluster, const JobChoice& choice) {
   const Result<std::optional<LoadSpec>> chosen = choice.among(open);
   if (!chosen) return chosen.error();
   if (!*chosen) return no_such_job(open);
+  if (is_export(**chosen)) return closed_by_export_error(**chosen);
   target->choose_job((*chosen)->name);
   // If some shards have already ended the job, they serve clients and keep the loaded keys. In that case,
   // every other shard that has received all its keys keeps them too.

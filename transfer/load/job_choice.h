@@ -36,7 +36,10 @@ inline bool is_export(const LoadSpec& spec) {
 // Returns the error for the case that none of the `open` jobs matches the command line.
 Error no_such_job(const std::vector<LoadSpec>& open);
 
-// Aborts the open job that `choice` selects, regardless of which command started the job.
+// Returns the error for a command that the job of an export keeps from running.
+Error closed_by_export_error(const LoadSpec& job);
+
+// Aborts the open restore or import that `choice` selects. It refuses to abort an export.
 Result<Report> abort_load(Cluster& cluster, const JobChoice& choice);
 
 }  // namespace ringhold::transfer

@@ -82,10 +82,7 @@ SlotSet units_to_move(const Target& target, const LoadSpec& spec) {
 }
 
 Error unfinished_job_error(const LoadSpec& other, std::string_view consequence) {
-  if (is_export(other))
-    return Error{
-        fmt::format("`ringhold {}` has closed the cluster: open it with `ringhold export --abort --job {}`",
-                    other.title, other.id())};
+  if (is_export(other)) return closed_by_export_error(other);
   return Error{
       fmt::format("`ringhold {}` has not ended, and {}: wait for it. If it has stopped, repeat that command, "
                   "or give it up "

@@ -60,6 +60,8 @@ class Selection {
   // Returns the target of a source database. Returns nullopt if Ringhold has no such database, or if another
   // source database is renamed to that target.
   std::optional<Database> target_of(SourceDatabase database) const;
+  // Returns the number by which --database refers to `database`, or nullopt if --database cannot refer to it.
+  std::optional<SourceDatabase> number_of(SourceDatabase database) const;
   // Returns the selected databases of a Ringhold source.
   DatabaseSet sources() const;
   // Returns the targets of the selected source databases. It considers databases 0 to 15, the renamed
@@ -91,8 +93,6 @@ class Selection {
   std::string text() const;
 
  private:
-  // Returns the number by which --database refers to `database`, or nullopt if --database cannot refer to it.
-  std::optional<SourceDatabase> number_of(SourceDatabase database) const;
   bool takes_number(SourceDatabase number) const {
     return selected_numbers_.empty() || selected_numbers_.contains(number) || renamings_.contains(number);
   }

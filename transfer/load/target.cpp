@@ -65,10 +65,12 @@ bool Target::has_level(ReleaseLevel level) const {
   return std::ranges::all_of(shards, [level](const TargetShard& shard) { return shard.info.level >= level; });
 }
 
-Result<LoadStatus> load_status(ShardLink& link) {
-  const Result<std::string> bytes = link.call_for_text({"LOAD", "STATUS", link.shard().id});
-  if (!bytes) return bytes.error();
-  std::optional<LoadStatus> status = decode_load_status(*bytes);
+Result<LoadStatus> load_status(ShardLink& link, std::chrono::microseconds timeout) {
+  const std::string_view words[] = {"LOAD", "STATUS", link.shard().id};
+  const Result<ReplyValue> reply = link.call(words, timeout);
+  if (!reply) return reply.error();
+  if (reply->is_error()) return explain(*reply, link.shard());
+  std::optional<LoadStatus> status = decode_load_status(reply->text);
   if (!status)
     return Error{
         fmt::format("the job of shard '{}' cannot be read: upgrade this program", link.shard().name)};

@@ -2,6 +2,7 @@
 // same time.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <vector>
 
@@ -50,7 +51,7 @@ struct Target {
 Result<Target> survey(Cluster& cluster);
 // Like survey(cluster), but also chooses the job with this name.
 Result<Target> survey(Cluster& cluster, std::uint64_t name);
-Result<LoadStatus> load_status(ShardLink& link);
+Result<LoadStatus> load_status(ShardLink& link, std::chrono::microseconds timeout = limits::kShardTimeout);
 
 // Sends LOAD END to every shard on which the chosen job is open with the attempt id `run`. Returns an error
 // if a shard is unreachable, or refuses to end the job as requested.

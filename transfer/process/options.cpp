@@ -91,6 +91,18 @@ void hide_password(char* word) {
     std::fill(word + scheme + 3, word + at, '*');
 }
 
+// Returns true for HOST:PORT and HOST:PORT/N. A port has at least three digits here, so that a file name may end
+// with a time of day.
+bool looks_like_address(std::string_view text) {
+  constexpr std::uint64_t kLowestPort = 100;
+  const std::size_t colon = text.rfind(':');
+  if (colon == std::string_view::npos || text.find('/') < colon) return false;
+  const std::string_view rest = text.substr(colon + 1);
+  const std::size_t slash = rest.find('/');
+  return parse_uint64(rest.substr(0, slash)).value_or(0) >= kLowestPort &&
+         (slash == std::string_view::npos || parse_uint64(rest.substr(slash + 1)));
+}
+
 class Parser {
  public:
   explicit Parser(const VerbHelp& help)
@@ -302,7 +314,7 @@ class Parser {
     line_.flag("replace", replace_,
                "Overwrite the file, or first empty the Redis's databases that are filled");
     line_.flag("again", request_.load.again,
-               "With --replace: overwrite a Redis even after --finish has succeeded");
+               "With --replace: overwrite a Redis or file even after --finish has succeeded");
     line_.flag("dry-run", request_.load.is_dry_run,
                "Read the keys, say what would happen, and change nothing");
     line_.flag("yes", request_.yes, "Do not ask at a terminal before keys are deleted");
@@ -367,6 +379,8 @@ class Parser {
     // The error does not quote the argument, because it may be a mistyped URL with a password.
     if (request_.verb == Verb::kExport && !has_url() && places.front().find("://") != std::string::npos)
       return Error{"the URL must begin with redis://, rediss://, redis+sentinel:// or rediss+sentinel://"};
+    if (request_.verb == Verb::kExport && looks_like_address(places.front()))
+      return Error{"the target looks like an address: begin it with redis://, or with ./ if it is a file"};
     // The export is written to a temporary file and renamed, which would replace a device node.
     std::error_code ignored;
     if (request_.verb == Verb::kExport && std::filesystem::is_other(places.front(), ignored))

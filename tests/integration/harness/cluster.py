@@ -67,6 +67,11 @@ def standalone(*flags, **options):
     server.stop()
 
 
+def durable_standalone():
+    """Like standalone(), with a data directory."""
+    return standalone("--data-dir", workspace.new_folder("data"))
+
+
 class Cluster:
     """`with Cluster(3) as cluster:` at the end every process must end well by itself."""
 
