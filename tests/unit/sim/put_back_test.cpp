@@ -201,30 +201,21 @@ TEST_CASE("put back: a retry gets its element although a transaction has locked 
   }
 }
 
-TEST_CASE("put back: a move across shards is undone although its transaction is sent back") {
-  LeavingWorker w;
-  RespClient& far = w.connect(w.server(1).address);
-  const std::string working = key_of(w, w.server(1).shard);
-  w.send(w.worker, {"BLMOVE", w.queue, working, "LEFT", "LEFT", "0"});
-  w.sim.run_for(milliseconds(100));
-  // The proxy begins the move, and is paused before the slow shard can answer.
-  w.server(1).process->files().faults().slow = milliseconds(100);
-  REQUIRE(w.ask(w.producer, {"RPUSH", w.queue, "job"}) == ":1\r\n");
-  w.sim.run_for(milliseconds(30));
-  w.proxy().pause();
-  w.leave();
-  w.sim.run_for(milliseconds(700));
-  REQUIRE(w.ask(far, {"LLEN", working}) == ":1\r\n");
-  // The put-back cannot lock the second list for more than half of its deadline.
-  w.server(1).process->files().faults().slow = {};
-  w.server(1).process->pause();
-  w.proxy().resume();
-  w.sim.run_for(milliseconds(1500));
-  w.server(1).process->resume();
-  w.sim.run_for(seconds(5));
-  CHECK(w.length() == ":1\r\n");
-  CHECK(w.ask(far, {"LLEN", working}) == ":0\r\n");
-  CHECK(w.in_doubt() == 0);
+TEST_CASE("put back: a move across slots does not repeat a stamp that its shard has used up") {
+  RouterWorld w(seconds(2), /*shard_is_up=*/false);
+  w.leadership = {5, w.address.text(), {}};
+  w.start_shard();
+  w.pass(seconds(1));
+  const std::string_view move[] = {"BLMOVE", "queue", "working", "LEFT", "LEFT", "0"};
+  w.on_router([&] { CHECK(w.router->abandoned_waits().put_back({.client = 1}, move, "$3\r\njob\r\n")); });
+  w.pass(milliseconds(5));
+  const std::vector<ScriptedPeer::Command>& sent = w.shard().commands;
+  REQUIRE(sent.size() == 1);
+  w.on_shard([&](ScriptedPeer& peer) { peer.answer(sent[0].request, "", ReplyStatus::kQueued); });
+  w.pass(milliseconds(100));
+  REQUIRE(sent.size() == 2);
+  // Sending a transaction back uses up its stamp, unless the stamp is marked as a client's.
+  CHECK((sent[0].sharing == StampSharing::kSame || sent[1].sequence != sent[0].sequence));
 }
 
 TEST_CASE("put back: an element returns once although the outcome of its put-back is unknown") {
