@@ -29,6 +29,7 @@ constexpr std::size_t kSharedBytesMax = 16 * limits::kKiB;
 ByteBuffer& ReplyQueue::push_ready() {
   INVARIANT(!empty());
   push({});
+  ++written_count_;
   Place& place = places_.back();
   place.ready = true;
   place.own = std::make_unique<ByteBuffer>();
@@ -74,6 +75,7 @@ void ReplyQueue::release_ready(ByteBuffer& out) {
       out.append({small_.data_at(place.small_at), place.small_bytes});
       if (--small_count_ == 0) small_.clear();
     } else if (place.own != nullptr) {
+      if (place.command.row == nullptr) --written_count_;
       const std::unique_ptr<ByteBuffer> own = std::move(place.own);
       out.empty() && own->size() > kSharedBytesMax ? std::swap(out, *own) : out.append(own->view());
     }
@@ -85,7 +87,7 @@ void ReplyQueue::release_ready(ByteBuffer& out) {
 void ReplyQueue::clear() {
   first_ += std::exchange(size_, 0);
   front_ = 0;
-  bytes_ = small_count_ = 0;
+  bytes_ = small_count_ = written_count_ = 0;
   small_.clear();
   small_.release_if_empty();
   places_before_ = places_.size();

@@ -32,6 +32,8 @@ class ReplyQueue {
 
   bool empty() const { return size() == 0; }
   std::size_t size() const { return size_; }
+  // The number of places whose reply was deferred, as opposed to written at once with push_ready().
+  std::size_t deferred_count() const { return size_ - written_count_; }
   // Bytes of replies that wait for an earlier one.
   std::size_t bytes() const { return bytes_; }
 
@@ -100,7 +102,8 @@ class ReplyQueue {
   std::vector<Place> places_;
   std::size_t front_ = 0;  // index of the first place that is still in use
   std::size_t size_ = 0;
-  Ticket first_ = 0;  // the ticket of places_[front_]
+  std::size_t written_count_ = 0;  // The number of places that push_ready() has added.
+  Ticket first_ = 0;               // the ticket of places_[front_]
   std::size_t bytes_ = 0;
   std::size_t places_before_ = 0;  // how many there were when the queue last ran empty
   ByteBuffer small_;               // shared by small replies, and emptied when the last of them has left

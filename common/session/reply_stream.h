@@ -173,7 +173,7 @@ class ReplyStream {
     // Fewer commands may be in flight if this client's replies are large.
     return queue_.size() >= limits::in_flight_commands_max ||
            (queue_.size() >= limits::kTightInFlightCommandsMax && memory_.is_tight()) ||
-           (queue_.size() + 1) * expected_reply_bytes_ > limits::kInFlightBytesMax ||
+           (queue_.deferred_count() + 1) * expected_reply_bytes_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;
   }
   bool is_writing_slowly() const { return slow_reply_ != nullptr; }

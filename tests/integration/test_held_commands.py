@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import time
 
 from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, keys_of
@@ -50,6 +51,20 @@ def every_short_pipeline_is_answered_while_a_shard_is_down():
             leaver.send(encode("DBSIZE") + encode("SET", down, 1) + encode("PUBLISH", up, "news"))
         with cluster.proxy.connect() as client:
             eventually(lambda: b"connected_clients:1\r" in client.command("INFO", "clients"), "closed connections are released")
+
+
+@case()
+def a_new_connection_has_several_transactions_in_flight():
+    """The replies OK and QUEUED need no room for a large reply. With only two transactions taken at a time, each would wait for a deadline."""
+    with ReplicatedCluster(1, 2, "--deadline", "500ms") as cluster, cluster.proxy.connect() as client:
+        _, down = keys_at_a_and_b(cluster, 7)
+        cluster["b1"].pause()
+        started = time.monotonic()
+        replies = exchange(client, [command for key in down for command in (("MULTI",), ("INCR", key), ("EXEC",))])
+        seconds = time.monotonic() - started
+        cluster["b1"].resume()
+        assert all(isinstance(reply, ReplyError) for reply in replies[2::3]), replies
+        expect_limit(seconds < 0.95, f"seven transactions took {seconds:.2f} s to time out")
 
 
 @case()
