@@ -21,9 +21,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   foreach(kind hot warm)
     list(APPEND RINGHOLD_${kind}_OPTIONS -fno-devirtualize-speculatively -fno-gcse -fno-ipa-icf -fno-rerun-cse-after-loop)
   endforeach()
-  # These take a sixth of the time at -O1. Without them GCC sees uninitialised values where there are none; preset dev looks for those.
+  # These take a sixth of the time at -O1. Without them, GCC reports uninitialised values and overrun arrays where there are none.
+  # Preset dev looks for both.
   list(APPEND RINGHOLD_cold_OPTIONS -fno-dse -fno-ipa-modref -fno-thread-jumps -fno-tree-dominator-opts -fno-tree-dse
-                                    -fno-tree-loop-optimize -fno-tree-pta -fno-inline-functions-called-once -Wno-maybe-uninitialized)
+                                    -fno-tree-loop-optimize -fno-tree-pta -fno-inline-functions-called-once -Wno-maybe-uninitialized
+                                    -Wno-array-bounds)
 endif()
 
 function(ringhold_optimise target kind)
