@@ -86,8 +86,8 @@ void declare(CommandLine& line, DataServerFlags& flags) {
   line.flag("bootstrap", flags.bootstrap,
             "Create shard --name with one replica in the empty --data-dir, print its id and exit");
   line.text("force-new-group", flags.force_new_group,
-            "Recover a shard that has lost its majority for good: make this its only replica, and exit. Run "
-            "--force-new-group ask first: it explains the risk, and prints the value to give");
+            "Recover a shard that has lost its majority: make this its only replica, and exit. First run "
+            "--force-new-group ask, which explains the risk");
   line.choice(
       "reads", flags.reads, {{"lease", Reads::kLease}, {"quorum", Reads::kQuorum}, {"local", Reads::kLocal}},
       "How a replica makes sure that a read is not stale: by the leader's lease, by asking a majority, "
