@@ -25,7 +25,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Preset dev looks for both.
   list(APPEND RINGHOLD_cold_OPTIONS -fno-dse -fno-ipa-modref -fno-thread-jumps -fno-tree-dominator-opts -fno-tree-dse
                                     -fno-tree-loop-optimize -fno-tree-pta -fno-inline-functions-called-once -Wno-maybe-uninitialized
-                                    -Wno-array-bounds)
+                                    -Wno-array-bounds -Wno-stringop-overflow)
 endif()
 
 function(ringhold_optimise target kind)
