@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "client/text/status_fields.h"
 #include "common/base/text.h"
 
 namespace ringhold::client {

@@ -7,6 +7,7 @@
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
+#include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/client_order.h"
