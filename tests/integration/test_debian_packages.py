@@ -250,8 +250,8 @@ def nothing_names_what_is_not_installed():
         for word in ("cluster/up", "build/"):
             assert word not in text, f"{path} names {word}"
         for named in set(re.findall(r"(?<![\w.}])/(?:usr|etc)/[\w./@%-]*ringhold[\w./@%-]*\w", text)):
-            # Certificates are made later, and so are the units and settings of further instances.
-            if not re.search(r"/certs/\w+\.|/systemd/system/|NAME|%i", named):
+            # Certificates are made later, and so are the units and settings of further instances, and the proxy's hidden files.
+            if not re.search(r"/certs/\w+\.|/systemd/system/|NAME|%i|/\.servers\.json\.", named):
                 assert (tree / named[1:]).exists(), f"{path} names {named}"
     # The pages refer to each other by links that work.
     readme = tree / "usr" / "share" / "doc" / "ringhold" / "README.md"
