@@ -32,7 +32,9 @@ void Reconciler::tell_basis_of_wanted() {
   const Result<ServersFile> file = resolve_short_form(*topology_, wanted_->file);
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
   if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
-  basis_.on_saved(*file, under_way_.has_value(),
+  // A request whose answer was lost may have been made, although this proxy has not heard of that yet.
+  const bool has_lost_request = !lost_.empty() && lost_.front().expected == topology_->version;
+  basis_.on_saved(*file, under_way_.has_value() || has_lost_request,
                   wanted_->origin == Origin::kCommand || wanted_->origin == Origin::kConfirmed);
 }
 
