@@ -28,7 +28,7 @@ class Checker {
       if (!failed && !slow) continue;
       const bool redirected = request.error.starts_with("MOVED") || request.error.starts_with("CROSSSLOT");
       if (request.cluster_aware && redirected) continue;
-      if (!excused(request, !failed) && !was_held_behind_timeouts(request))
+      if (!excused(request, !failed) && !was_held_behind_timeouts(request) && !was_behind_hand_over(request))
         return describe(request, failed ? "failed" : "was slow");
     }
     return {};
@@ -65,6 +65,18 @@ class Checker {
       });
     };
     return timeouts_since(request.sent) >= 1 && timeouts_since(request.sent - 2 * rules_.deadline) >= 2;
+  }
+
+  // Exempt by docs/databases.md: "later commands of that connection for the same shard wait with it"
+  // It must have had its whole deadline, behind a command whose hand-over a fault has held up.
+  bool was_behind_hand_over(const RequestRecord& request) const {
+    if (!request.error.starts_with("CLUSTERDOWN") || request.returned - request.sent < rules_.deadline)
+      return false;
+    return std::ranges::any_of(run_.requests, [&](const RequestRecord& other) {
+      return other.connection == request.connection && other.id < request.id &&
+             other.returned >= request.sent && other.error.find("still moving") != std::string::npos &&
+             excused(other);
+    });
   }
 
   bool excused(const RequestRecord& request) const {
