@@ -67,7 +67,7 @@ class Checker {
     return timeouts_since(request.sent) >= 1 && timeouts_since(request.sent - 2 * rules_.deadline) >= 2;
   }
 
-  // Exempt by docs/databases.md: "later commands of that connection for the same shard wait with it"
+  // Exempt by docs/databases.md: "later commands of that connection for the same shard may wait with it"
   // It must have had its whole deadline, behind a command whose hand-over a fault has held up.
   bool was_behind_hand_over(const RequestRecord& request) const {
     if (!request.error.starts_with("CLUSTERDOWN") || request.returned - request.sent < rules_.deadline)
