@@ -86,6 +86,7 @@ void Link::fill_window(int side) {
   }
   if (e.pending.empty() && e.state == State::kClosing && !e.fin_sent) {
     e.fin_sent = true;
+    e.lingers_until = world_.now() + limits::kLingerTimeout;
     other.told = true;
     send(1 - side, PacketKind::kFin, {});
     close_later(side, "closed by this side");

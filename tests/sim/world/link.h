@@ -87,6 +87,7 @@ class Link : public std::enable_shared_from_this<Link> {
     ByteBuffer pending;       // was flushed, did not fit into the window yet
     bool above_high = false;  // owes on_drained
     bool fin_sent = false;
+    MonoTime lingers_until{};  // After close(), input is discarded without a reset until this time.
     bool in_callback = false;
     // What comes towards this end.
     std::size_t in_flight = 0;

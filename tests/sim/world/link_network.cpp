@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/sha256.h"
 #include "tests/sim/world/link.h"
 #include "tests/sim/world/process.h"
@@ -103,6 +104,10 @@ void Link::deliver(int to_side, const PacketPtr& packet) {
     if (packet->kind != PacketKind::kData && packet->kind != PacketKind::kHello) return;
     to.in_flight -= packet->bytes.size();
     if (to.state == State::kNone) to.state = State::kGone;
+    if (world_.now() < to.lingers_until) {
+      if (!end(1 - to_side).pending.empty()) send(1 - to_side, PacketKind::kWindow, {});
+      return;
+    }
     // The kernel of a process that is gone answers with a reset; that of a host that is gone does not.
     if (!to.process->unreachable()) reset_peer_of(to_side);
     return;

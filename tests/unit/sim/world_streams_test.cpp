@@ -117,6 +117,24 @@ TEST_CASE("close sends what is in output first; the peer sees the end after the 
   CHECK(pair.accepted().reason.find("closed by the peer") != std::string::npos);
 }
 
+TEST_CASE("close lingers: what the peer still sends provokes no reset that overtakes the last bytes") {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    CAPTURE(seed);
+    Pair pair(seed, false);
+    Recorder& client = pair.connect();
+    pair.sim.run_for(milliseconds(10));
+    const std::string text = long_text(20000);
+    pair.on_server([&] {
+      pair.accepted().say(text);
+      pair.accepted().stream->close();
+    });
+    pair.on_client([&] { client.say("one more request"); });
+    pair.sim.run_for(seconds(1));
+    CHECK(client.heard.size() == text.size());
+    CHECK(client.reason.find("closed by the peer") != std::string::npos);
+  }
+}
+
 TEST_CASE("close towards a peer that does not read ends by a time-out") {
   Pair pair(5, false);
   Recorder& client = pair.connect();
