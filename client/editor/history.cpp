@@ -128,10 +128,8 @@ void History::load() {
   const bool is_utf16 = text && text->form.encoding != TextEncoding::kUtf8;
   std::string_view rest = text ? text->text : content;
   while (!rest.empty()) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
-    const std::string_view line = rest.substr(0, end);
+    const std::string_view line = take_line(rest);
     if (!line.empty() && line.size() <= limits::kHistoryLineBytesMax) lines_.emplace_back(line);
-    rest.remove_prefix(std::min(end + 1, rest.size()));
     ++lines_in_file_;
     drop_excess_lines();
   }

@@ -36,21 +36,19 @@ void restore_terminal() {
   tcsetattr(STDIN_FILENO, TCSANOW, &g_saved_state.found);
 }
 
-void on_end(int signal) {
-  restore_terminal();
-  struct sigaction action {};
-  action.sa_handler = SIG_DFL;
-  sigaction(signal, &action, nullptr);
-  raise(signal);
-}
-
-void on_resize(int /*signal*/) {}  // The handler exists only to interrupt a wait.
-
 void handle(int signal, void (*handler)(int)) {
   struct sigaction action {};
   action.sa_handler = handler;
   sigaction(signal, &action, nullptr);
 }
+
+void on_end(int signal) {
+  restore_terminal();
+  handle(signal, SIG_DFL);
+  raise(signal);
+}
+
+void on_resize(int /*signal*/) {}  // The handler exists only to interrupt a wait.
 
 // Blocks the signals that on_end() handles, for the lifetime of the object.
 class ScopedSignalBlock {

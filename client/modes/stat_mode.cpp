@@ -43,8 +43,7 @@ std::uint64_t keys_of_database(std::string_view line) {
 InfoStats read_info(std::string_view text) {
   InfoStats stats;
   while (!text.empty()) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    std::string_view line = take_line(text);
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line == "# Keyspace") stats.keys = 0;  // The section is empty if there are no keys.
     if (stats.keys) *stats.keys += keys_of_database(line);

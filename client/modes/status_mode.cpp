@@ -15,6 +15,7 @@
 #include "client/text/status_fields.h"
 #include "client/text/status_view.h"
 #include "client/text/text_table.h"
+#include "common/base/text.h"
 #include "common/base/wrapping.h"
 
 namespace ringhold::client {
@@ -79,11 +80,9 @@ class AlternateScreen {
     const ScreenSize size = Terminal::size();
     std::string out = "\x1b[H";
     for (int row = 0; row < size.rows && !text.empty(); ++row) {
-      const std::size_t end = std::min(text.find('\n'), text.size());
       if (row > 0) out += "\r\n";
-      out += cut_coloured(text.substr(0, end), size.columns);
+      out += cut_coloured(take_line(text), size.columns);
       out += "\x1b[K";
-      text.remove_prefix(std::min(end + 1, text.size()));
     }
     Terminal::write(out + "\x1b[J");
   }

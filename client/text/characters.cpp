@@ -6,15 +6,13 @@
 #include <cwchar>
 #include <cwctype>
 
+#include "common/base/json_text.h"
+
 namespace ringhold::client {
 
 namespace {
 
 constexpr char32_t kJoiner = 0x200d;  // The zero-width joiner, which combines emojis.
-
-bool continues(char byte) {
-  return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U;
-}
 
 // Returns true for combining marks and modifiers that belong to the preceding character.
 bool extends_previous_character(char32_t c) {
@@ -22,34 +20,17 @@ bool extends_previous_character(char32_t c) {
   return c >= 0x300 && is_shown(c) && ::wcwidth(static_cast<wchar_t>(c)) == 0;
 }
 
-struct Lead {
-  std::size_t bytes;
-  char32_t bits;
-  // The smallest valid code point of this length. A smaller value would be an overlong encoding.
-  char32_t least;
-};
-Lead lead_of(unsigned char byte) {
-  if (byte < 0x80) return {1, byte, 0};
-  if (byte >= 0xc2 && byte <= 0xdf) return {2, byte & 0x1fU, 0x80};
-  if (byte >= 0xe0 && byte <= 0xef) return {3, byte & 0x0fU, 0x800};
-  if (byte >= 0xf0 && byte <= 0xf4) return {4, byte & 0x07U, 0x10000};
-  return {0, 0, 0};
-}
-
 }  // namespace
 
 CodePoint first_code_point(std::string_view text) {
   const auto first = static_cast<unsigned char>(text.front());
-  const Lead lead = lead_of(first);
-  const CodePoint invalid{.value = first};
-  if (lead.bytes == 0 || lead.bytes > text.size()) return invalid;
-  char32_t value = lead.bits;
-  for (std::size_t i = 1; i < lead.bytes; ++i) {
-    if (!continues(text[i])) return invalid;
+  const std::size_t bytes = utf8_sequence_length(text);
+  if (bytes == 0) return {.value = first};
+  // The first byte of a sequence begins with one set bit for each byte, followed by a zero bit.
+  char32_t value = bytes == 1 ? first : first & (0x7fU >> bytes);
+  for (std::size_t i = 1; i < bytes; ++i)
     value = (value << 6U) | (static_cast<unsigned char>(text[i]) & 0x3fU);
-  }
-  if (value < lead.least || value > 0x10ffff || (value >= 0xd800 && value <= 0xdfff)) return invalid;
-  return {.value = value, .bytes = lead.bytes, .valid = true};
+  return {.value = value, .bytes = bytes, .valid = true};
 }
 
 bool is_shown(char32_t c) {

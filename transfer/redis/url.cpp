@@ -57,9 +57,8 @@ Result<void> read_url_user(std::string_view text, RedisUrl& url) {
 
 // Errors do not quote the text, because it may be a password whose @ was forgotten.
 Result<void> read_url_hosts(std::string_view text, bool has_sentinels, RedisUrl& url) {
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::string host(text.substr(at, text.find(',', at) - at));
-    at += host.size() + 1;
+  for (const std::string_view part : split_at(text, ',')) {
+    const std::string host(part);
     const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
     const Result<Address> address =
         parse_address(has_port ? host : host + (has_sentinels ? ":26379" : ":6379"));

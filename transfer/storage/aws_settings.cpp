@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <string_view>
 
 #include "common/base/limits.h"
@@ -17,17 +16,11 @@ namespace {
 // tokens.
 constexpr std::size_t kAwsFileBytesMax = limits::kMiB;
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 // Strips quotes and a trailing comment. A secret may contain '#' or ';', so these begin a comment only after
 // whitespace.
 std::string unquoted_setting(std::string_view value) {
   for (const char* comment : {" #", "\t#", " ;", "\t;"}) value = value.substr(0, value.find(comment));
-  value = without_blanks(value);
+  value = trim_blanks(value);
   const bool is_quoted =
       value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\'');
   return std::string(is_quoted ? value.substr(1, value.size() - 2) : value);
@@ -51,9 +44,9 @@ struct AwsLines {
     const std::size_t sign = line.find_first_of("=:");
     if (sign == std::string_view::npos) return false;
     const std::size_t indent = line.find_first_not_of(" \t");
-    const std::string name = to_lower(without_blanks(line.substr(0, sign)));
+    const std::string name = to_lower(trim_blanks(line.substr(0, sign)));
     if (indent <= parent_indent) parent.clear();
-    settings[parent + name] = without_blanks(line.substr(sign + 1));
+    settings[parent + name] = trim_blanks(line.substr(sign + 1));
     if (parent.empty() && unquoted_setting(line.substr(sign + 1)).empty()) {
       parent = name + '.';
       parent_indent = indent;
@@ -68,10 +61,10 @@ Result<AwsLines> parse_aws_section(std::string_view text, const std::string& kin
   std::size_t number = 0;
   for (const std::string_view indented : split_at(text, '\n')) {
     ++number;
-    const std::string_view line = without_blanks(indented);
+    const std::string_view line = trim_blanks(indented);
     if (line.empty() || line[0] == '#' || line[0] == ';') continue;
     if (const std::size_t close = line.find(']'); line[0] == '[' && close != std::string_view::npos) {
-      is_inside = is_aws_heading(without_blanks(line.substr(1, close - 1)), kind, name);
+      is_inside = is_aws_heading(trim_blanks(line.substr(1, close - 1)), kind, name);
       lines.is_listed = lines.is_listed || is_inside;
       lines.parent.clear();
     } else if (line[0] == '[' || (is_inside && !lines.add(indented))) {
@@ -99,7 +92,7 @@ Result<AwsSettings> AwsSettings::read(const std::string& file, Variables variabl
 }
 
 std::string AwsSettings::variable(const char* name) const {
-  return std::string(without_blanks(variables_(name)));
+  return std::string(trim_blanks(variables_(name)));
 }
 
 std::string AwsSettings::endpoint(const std::string& service) const {
