@@ -12,9 +12,8 @@
 namespace ringhold::client {
 
 Result<std::unique_ptr<Connection>> connect_for_batch(const Session& session) {
-  ConnectionOptions options = session.connection;
-  options.interrupt = &interrupted();  // The flag stays false unless the client listens for Pub/Sub messages.
-  auto connection = Connection::open(session.tls, options);
+  // The flag stays false unless the client listens for Pub/Sub messages.
+  auto connection = with_interrupt(session).connect();
   if (connection && isatty(STDOUT_FILENO) == 1) (*connection)->set_timeout(std::chrono::milliseconds{0});
   return connection;
 }

@@ -142,9 +142,7 @@ class BigKeys {
 
 int run_bigkeys(const Session& session, const BigKeysOptions& options) {
   catch_interrupts();
-  ConnectionOptions to = session.connection;
-  to.interrupt = &interrupted();
-  const auto connection = Connection::open(session.tls, to);
+  const auto connection = with_interrupt(session).connect();
   if (!connection) return report(connection.error());
   BigKeys big(**connection, options);
   const auto done = big.run();

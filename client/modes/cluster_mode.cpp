@@ -113,7 +113,7 @@ Result<Json> fetch_status(const Session& session, std::unique_ptr<Connection>& c
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
   auto reply = connection->call(command);
   if (!reply) {
-    auto opened = Connection::open(session.tls, session.connection);
+    auto opened = session.connect();
     if (!opened) return opened.error();
     connection = std::move(*opened);
     reply = connection->call(command);
@@ -250,7 +250,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
     if (verb == "balance" && text->empty()) return report(Error{fmt::format("'{}' is empty", words[2])});
     words[2] = std::move(*text);
   }
-  auto connection = Connection::open(session.tls, session.connection);
+  auto connection = session.connect();
   if (!connection) return report(connection.error());
   if (verb == "drain") return drain(session, **connection, words);
   const bool as_json = session.output.format == OutputFormat::kJson;

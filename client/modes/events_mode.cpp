@@ -7,10 +7,10 @@
 #include <chrono>
 #include <cstdio>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "client/modes/interrupt.h"
+#include "client/modes/polling_connection.h"
 #include "client/text/status_fields.h"
 #include "client/text/text_table.h"
 #include "common/cli/command_line.h"
@@ -60,13 +60,12 @@ std::string event_line(const Json& event, bool colours) {
 class EventsPrinter {
  public:
   EventsPrinter(Session session, EventsOptions options)
-      : session_(std::move(session)), options_(std::move(options)) {}
+      : session_(std::move(session)),
+        options_(std::move(options)),
+        connection_(options_.follow ? with_interrupt(session_) : session_) {}
 
   int run() {
-    if (options_.follow) {
-      catch_interrupts();
-      session_.connection.interrupt = &interrupted();
-    }
+    if (options_.follow) catch_interrupts();
     const Result<Json> first = ask();
     if (!first) return report(session_, first.error());
     if (!print_new(*first, options_.count)) return kExitFailed;
@@ -76,19 +75,11 @@ class EventsPrinter {
 
  private:
   Result<Json> ask() {
-    if (connection_ == nullptr) {
-      auto opened = Connection::open(session_.tls, session_.connection);
-      if (!opened) return opened.error();
-      connection_ = std::move(*opened);
-    }
     std::vector<std::string> words = {"EVENTS", "COUNT", std::to_string(kAllEvents), "SINCE",
                                       std::to_string(options_.since_ms)};
     if (!options_.kind.empty()) words.insert(words.end(), {"KIND", options_.kind});
-    const Result<ReplyValue> reply = connection_->call(words);
-    if (!reply) {
-      connection_.reset();
-      return reply.error();
-    }
+    const Result<ReplyValue> reply = connection_.call(words);
+    if (!reply) return reply.error();
     Json document = reply->is_error() ? Json() : parse_document(reply->text);
     if (field(document, "events").is_array()) return document;
     return Error{fmt::format("{} cannot list events: {}", session_.connection.address.text(),
@@ -142,7 +133,7 @@ class EventsPrinter {
 
   Session session_;
   EventsOptions options_;
-  std::unique_ptr<Connection> connection_;
+  PollingConnection connection_;
   std::map<std::string, double> repeat_counts_;  // Each event's repeat count in the last reply, by id.
 };
 

@@ -24,9 +24,8 @@ constexpr std::chrono::milliseconds kMonitorTime{5000};
 // refuses a method, the result contains the server's message.
 class HotKeySearch {
  public:
-  HotKeySearch(const Session& session, const HotKeysOptions& options) : session_(session), options_(options) {
-    session_.connection.interrupt = &interrupted();
-  }
+  HotKeySearch(const Session& session, const HotKeysOptions& options)
+      : session_(with_interrupt(session)), options_(options) {}
 
   Result<HotKeys> run() {
     if (!options_.duration) {
@@ -61,7 +60,7 @@ class HotKeySearch {
   using Words = std::vector<std::string>;
 
   Result<Attempt> ask_every_key(HotKeysMethod method) {
-    const auto connection = Connection::open(session_.tls, session_.connection);
+    const auto connection = session_.connect();
     if (!connection) return connection.error();
     Attempt attempt{.hot = {.method = method}};
     TopKeys top(options_.top);
@@ -109,7 +108,7 @@ class HotKeySearch {
   Result<Attempt> monitor() {
     auto pattern = Glob::parse(options_.scan.pattern);
     if (!pattern) return pattern.error();
-    const auto connection = Connection::open(session_.tls, session_.connection);
+    const auto connection = session_.connect();
     const auto begun = connection ? (*connection)->call(Words{"MONITOR"}) : connection.error();
     if (!begun) return begun.error();
     if (begun->is_error()) {

@@ -37,11 +37,6 @@ std::string history_file() {
   return home != nullptr && *home != '\0' ? std::string(home) + "/.ringhold_history" : "";
 }
 
-Session with_interrupt(Session session) {
-  session.connection.interrupt = &interrupted();
-  return session;
-}
-
 class Interactive {
  public:
   Interactive(const Session& session, const ClientOptions& options)

@@ -66,9 +66,7 @@ class LiveLine {
 
 int run_latency(const Session& session, const Repetition& repetition) {
   catch_interrupts();
-  ConnectionOptions to = session.connection;
-  to.interrupt = &interrupted();
-  const auto connection = Connection::open(session.tls, to);
+  const auto connection = with_interrupt(session).connect();
   if (!connection) return report(connection.error());
   const bool json = session.output.format == OutputFormat::kJson;
   const bool csv = session.output.format == OutputFormat::kCsv;
@@ -89,7 +87,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
         break;
       }
       if (reply->is_error()) {
-        lost = Error{fmt::format("{}: {}", to.address.text(), reply->text)};
+        lost = Error{fmt::format("{}: {}", session.connection.address.text(), reply->text)};
         break;
       }
       seen.add(Clock::now() - begun);
@@ -99,7 +97,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
     }
     line.draw(seen, true);
   }
-  if (json) print(as_json(seen, to.address.text()) + "\n");
+  if (json) print(as_json(seen, session.connection.address.text()) + "\n");
   if (csv)  // These are the same columns as in redis-cli.
     print(fmt::format("{:.3f},{:.3f},{:.3f},{}\n", ms(seen.min()), ms(seen.max()), ms(seen.average()),
                       seen.count()));

@@ -10,7 +10,7 @@
 namespace ringhold::client {
 
 Result<void> LiveConnection::connect() {
-  auto opened = Connection::open(session_.tls, session_.connection);
+  auto opened = session_.connect();
   if (!opened) return opened.error();
   if (const auto agreed = restore_session_state(**opened); !agreed) return agreed.error();
   connection_ = std::move(*opened);

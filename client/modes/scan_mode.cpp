@@ -7,7 +7,7 @@
 namespace ringhold::client {
 
 int run_scan(const Session& session, KeyScan::Options options, std::chrono::milliseconds pause) {
-  const auto connection = Connection::open(session.tls, session.connection);
+  const auto connection = session.connect();
   if (!connection) return report(connection.error());
   OutputStyle output = session.output;
   if (output.format == OutputFormat::kCsv) output.format = OutputFormat::kRaw;  // redis-cli does the same.

@@ -4,9 +4,15 @@
 
 #include <filesystem>
 
+#include "client/modes/interrupt.h"
 #include "common/base/standard_streams.h"
 
 namespace ringhold::client {
+
+Session with_interrupt(Session session) {
+  session.connection.interrupt = &interrupted();
+  return session;
+}
 
 int report(const Error& why) {
   write_stderr(fmt::format("ringhold: {}\n", why.message));

@@ -1,6 +1,7 @@
 // The settings that all modes of the client share: where to connect, and how to show replies.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,8 @@ inline constexpr int kExitFailed = 1;  // An error reply or a lost connection.
 inline constexpr int kExitUsage = 2;
 
 struct Session {
+  Result<std::unique_ptr<Connection>> connect() const { return Connection::open(tls, connection); }
+
   TlsContextPtr tls;
   ConnectionOptions connection;
   OutputStyle output;
@@ -23,6 +26,9 @@ struct Session {
   bool stops_at_error = false;  // True if -e was given.
   std::string certs_folder;     // The folder of the CA certificate, which access_advice() mentions.
 };
+
+// Returns a copy of the session whose connections stop waiting once interrupted() is set.
+Session with_interrupt(Session session);
 
 // How many times a mode repeats, and the pause between repetitions. 0 selects the mode's default.
 struct Repetition {

@@ -5,13 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "client/modes/interrupt.h"
+#include "client/modes/polling_connection.h"
 #include "client/text/status_fields.h"
 #include "common/base/text.h"
 
@@ -90,9 +89,7 @@ std::string render_json(const InfoStats& now) {
 
 class Stat {
  public:
-  explicit Stat(const Session& session) : session_(session) {
-    session_.connection.interrupt = &interrupted();
-  }
+  explicit Stat(const Session& session) : session_(session), connection_(with_interrupt(session)) {}
 
   // Returns false if the loop should stop.
   bool print_line() {
@@ -101,7 +98,7 @@ class Stat {
     failed_ = !stats;
     if (!stats) {
       report(stats.error());
-      connection_.reset();
+      connection_.drop();
       requests_before_.reset();
       return lines_ > 0;
     }
@@ -123,19 +120,14 @@ class Stat {
 
  private:
   Result<InfoStats> ask() {
-    if (!connection_) {
-      auto opened = Connection::open(session_.tls, session_.connection);
-      if (!opened) return opened.error();
-      connection_ = std::move(*opened);
-    }
-    const auto reply = connection_->call(std::vector<std::string>{"INFO"});
+    const auto reply = connection_.call({"INFO"});
     if (!reply) return reply.error();
     if (reply->is_error()) return Error{session_.connection.address.text() + ": " + reply->text};
     return read_info(reply->text);
   }
 
-  Session session_;
-  std::unique_ptr<Connection> connection_;  // Null if not connected.
+  const Session& session_;
+  PollingConnection connection_;
   StatValue requests_before_;
   std::uint64_t lines_ = 0;
   bool failed_ = false;

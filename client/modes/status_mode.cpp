@@ -11,6 +11,7 @@
 
 #include "client/editor/terminal.h"
 #include "client/modes/interrupt.h"
+#include "client/modes/polling_connection.h"
 #include "client/text/characters.h"
 #include "client/text/status_fields.h"
 #include "client/text/status_view.h"
@@ -22,7 +23,8 @@ namespace ringhold::client {
 
 namespace {
 
-Result<std::string> ask_status(Connection& connection, const Address& address) {
+template <typename AnyConnection>
+Result<std::string> ask_status(AnyConnection& connection, const Address& address) {
   auto reply = connection.call(std::vector<std::string>{"CLUSTER", "STATUS"});
   if (!reply) return reply.error();
   if (reply->is_error())
@@ -43,28 +45,6 @@ Result<std::string> render(const Session& session, const std::string& document) 
   if (!table) return Error{fmt::format("{}: {}", session.connection.address.text(), table.error().message)};
   return table;
 }
-
-// Requests the status, and reuses its connection for as long as that works.
-class StatusPoller {
- public:
-  explicit StatusPoller(const Session& session) : session_(session) {
-    session_.connection.interrupt = &interrupted();
-  }
-  Result<std::string> ask() {
-    if (!connection_) {
-      auto opened = Connection::open(session_.tls, session_.connection);
-      if (!opened) return opened.error();
-      connection_ = std::move(*opened);
-    }
-    auto document = ask_status(*connection_, session_.connection.address);
-    if (!document) connection_.reset();
-    return document;
-  }
-
- private:
-  Session session_;
-  std::unique_ptr<Connection> connection_;
-};
 
 // The terminal's alternate screen, which leaves the normal screen's content untouched.
 class AlternateScreen {
@@ -96,7 +76,7 @@ class Watch {
   Watch(const Session& session, std::chrono::milliseconds interval)
       : session_(session),
         interval_(interval),
-        poller_(session),
+        connection_(with_interrupt(session)),
         keys_(isatty(STDIN_FILENO) == 1),
         live_(isatty(STDOUT_FILENO) == 1 && keys_ && session.output.format != OutputFormat::kJson &&
               Terminal::can_edit()) {}
@@ -119,7 +99,8 @@ class Watch {
 
  private:
   void ask() {
-    auto document = poller_.ask();
+    auto document = ask_status(connection_, session_.connection.address);
+    if (!document) connection_.drop();
     if (interrupted()) return;
     last_error_ = document ? "" : document.error().message;
     if (document) last_status_ = std::move(*document);
@@ -191,7 +172,7 @@ class Watch {
 
   const Session& session_;
   std::chrono::milliseconds interval_;
-  StatusPoller poller_;
+  PollingConnection connection_;
   bool keys_;
   bool live_;
   bool quit_ = false;
@@ -203,7 +184,7 @@ class Watch {
 }  // namespace
 
 int run_status(const Session& session) {
-  const auto connection = Connection::open(session.tls, session.connection);
+  const auto connection = session.connect();
   if (!connection) return report(connection.error());
   const auto document = ask_status(**connection, session.connection.address);
   if (!document) return report(session, document.error());
@@ -213,7 +194,7 @@ int run_status(const Session& session) {
 }
 
 int check_status(const Session& session) {
-  const auto connection = Connection::open(session.tls, session.connection);
+  const auto connection = session.connect();
   if (!connection) return report(connection.error());
   const auto document = ask_status(**connection, session.connection.address);
   if (!document) return report(session, document.error());

@@ -178,7 +178,7 @@ int run_tenant(const Session& session, const ClientOptions& options) {
     report(settings.error());
     return kExitUsage;
   }
-  const auto connection = Connection::open(session.tls, session.connection);
+  const auto connection = session.connect();
   if (!connection) return report(connection.error());
   TenantCommands tenant(**connection, name, std::move(*settings));
   const Result<std::string> text = verb == "add"      ? tenant.add(options)
