@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "common/command/error_text.h"
 #include "common/command/field_options.h"
@@ -23,6 +24,7 @@ inline constexpr std::string_view kNoSuchKey = "ERR no such key";
 inline constexpr std::string_view kSameObject = "ERR source and destination objects are the same";
 inline constexpr std::string_view kNotInt32 =
     "ERR value is out of range, value must between -2147483648 and 2147483647";
+inline constexpr std::string_view kNegativeCount = "ERR value is out of range, must be positive";
 inline constexpr std::string_view kDbIndex = "ERR DB index is out of range";
 
 }  // namespace errors
@@ -33,6 +35,9 @@ bool fail(CommandContext& context, std::string_view error);
 
 // Parses an argument as an int64. Nullopt after replying with an error; the handler then just returns.
 std::optional<std::int64_t> integer_argument(CommandContext& context, std::string_view text);
+
+// The same for args[at] and the argument after it, such as the two ends of a range.
+std::optional<std::pair<std::int64_t, std::int64_t>> integer_pair(CommandContext& context, std::size_t at);
 
 // An int64 of at least `min`. Nullopt after replying with `error`, also if it is not a number.
 std::optional<std::int64_t> bounded_argument(CommandContext& context, std::string_view text, std::int64_t min,
@@ -49,18 +54,15 @@ inline bool reply_if_invalid(CommandContext& context, const ParsedOptions& parse
   return !parsed.error.empty();
 }
 
-// Converts the argument to a deadline. Nullopt after replying that it is not a positive number or too large;
-// `command` is the name for that reply.
+// Converts the argument to a deadline. Nullopt after replying that it is not a number, is below `time_min`,
+// or is too large; `command` is the name for that reply.
 std::optional<UnixMs> expire_deadline(CommandContext& context, const ExpireArgument& argument,
-                                      std::string_view command);
+                                      std::string_view command, std::int64_t time_min = 1);
 
 inline bool rule_allows(const ExpireRule& rule, UnixMs old_deadline, UnixMs deadline) {
   if (old_deadline == kNoDeadline) return !rule.xx && !rule.gt;
   return !rule.nx && (!rule.gt || deadline > old_deadline) && (!rule.lt || deadline < old_deadline);
 }
-
-// "ERR invalid expire time in 'set' command"
-void reply_invalid_expire(CommandContext& context, std::string_view command);
 
 // True after replying that the key of a List, Stream or Zset has another type.
 template <typename Value>

@@ -43,36 +43,27 @@ std::optional<BitRange> bits_between(std::int64_t first, std::int64_t last, Unit
 }
 
 void count_between(CommandContext& context, std::string_view bytes) {
-  const auto first = integer_argument(context, context.args[2]);
-  if (!first) return;
-  const auto last = integer_argument(context, context.args[3]);
-  if (!last) return;
-  if (*first < 0 && *last < 0 && *first > *last) return context.reply.integer(0);
+  const auto ends = integer_pair(context, 2);
+  if (!ends) return;
+  const auto [first, last] = *ends;
+  if (first < 0 && last < 0 && first > last) return context.reply.integer(0);
   const auto unit = unit_argument(context, 4);
   if (!unit) return;
-  const auto range = bits_between(*first, *last, *unit, bytes.size());
+  const auto range = bits_between(first, last, *unit, bytes.size());
   context.reply.integer(range ? static_cast<std::int64_t>(bitmaps::count_ones(bytes, *range)) : 0);
 }
 
 void find_between(CommandContext& context, std::string_view bytes, bool bit) {
   const auto& args = context.args;
   if (args.size() > 6) return context.reply.error(errors::kSyntax);
-  std::int64_t first = 0;
-  std::int64_t last = -1;
-  if (args.size() > 3) {
-    const auto given = integer_argument(context, args[3]);
-    if (!given) return;
-    first = *given;
-  }
+  const auto first = args.size() > 3 ? integer_argument(context, args[3]) : 0;
+  if (!first) return;
   const auto unit = unit_argument(context, 5);
   if (!unit) return;
   const bool has_end = args.size() > 4;
-  if (has_end) {
-    const auto given = integer_argument(context, args[4]);
-    if (!given) return;
-    last = *given;
-  }
-  const auto range = bits_between(first, last, *unit, bytes.size());
+  const auto last = has_end ? integer_argument(context, args[4]) : -1;
+  if (!last) return;
+  const auto range = bits_between(*first, *last, *unit, bytes.size());
   if (!range) return context.reply.integer(-1);
   const auto found = bitmaps::find_bit(bytes, bit, *range);
   if (found) return context.reply.integer(static_cast<std::int64_t>(*found));

@@ -273,15 +273,10 @@ std::optional<UnixMs> restored_deadline(CommandContext& context, bool is_absolut
   const auto time = integer_argument(context, context.args[2]);
   if (!time) return std::nullopt;
   if (*time == 0) return kNoDeadline;
-  UnixMs deadline = *time;
-  if (*time < 0) {
-    context.reply.error("ERR Invalid TTL value, must be >= 0");
-  } else if (!is_absolute && __builtin_add_overflow(*time, context.now, &deadline)) {
-    reply_invalid_expire(context, "restore");
-  } else {
-    return deadline;
-  }
-  return std::nullopt;
+  if (*time < 0) return refuse(context, "ERR Invalid TTL value, must be >= 0");
+  return expire_deadline(
+      context, {context.args[2], TimeUnit::kMilliseconds, is_absolute ? TimeBase::kEpoch : TimeBase::kNow},
+      "restore");
 }
 
 void dump(CommandContext& context) {

@@ -1,7 +1,8 @@
 // EXPIRE and its like, which set a deadline, and TTL and its like, which tell it.
 #include <fmt/format.h>
 
-#include "common/base/text.h"
+#include <limits>
+
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
@@ -24,24 +25,11 @@ std::optional<ExpireRule> parse_rule(CommandContext& context) {
   return rule;
 }
 
-// A time of any sign as a deadline; empty after replying that it is no number or does not fit.
-std::optional<UnixMs> parse_deadline(CommandContext& context, TimeUnit unit, TimeBase base) {
-  const auto time = integer_argument(context, context.args[2]);
-  if (!time) return std::nullopt;
-  UnixMs deadline = *time;
-  const std::int64_t factor = unit == TimeUnit::kSeconds ? 1000 : 1;
-  if (__builtin_mul_overflow(deadline, factor, &deadline) ||
-      __builtin_add_overflow(deadline, base == TimeBase::kNow ? context.now : 0, &deadline)) {
-    reply_invalid_expire(context, to_lower(context.args[0]));
-    return std::nullopt;
-  }
-  return deadline;
-}
-
 void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   const auto rule = parse_rule(context);
   if (!rule) return;
-  const auto deadline = parse_deadline(context, unit, base);
+  constexpr std::int64_t kAnyTime = std::numeric_limits<std::int64_t>::min();
+  const auto deadline = expire_deadline(context, {context.args[2], unit, base}, context.args[0], kAnyTime);
   if (!deadline) return;
   HashedKey key;
   Place place = context.store.find_lazily(context.args[1], context.now, Use::kWrite, key);

@@ -1,6 +1,4 @@
 // The commands that go through the fields of a hash: all of them, a few at each call, or random ones.
-#include <vector>
-
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
@@ -9,7 +7,6 @@
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
 #include "dataserver/store/types/hash/hashes.h"
-#include "dataserver/store/types/member_scan.h"
 
 namespace ringhold {
 
@@ -69,24 +66,7 @@ void reply_random_fields(CommandContext& context, const Fields& fields, const Ra
   });
 }
 
-bool reply_slowly(CommandContext& context, const Fields& fields, MemberReplyForm what) {
-  return fields.table() != nullptr && ringhold::reply_slowly(context, *fields.table(), what);
-}
-
 // --- HSCAN ---
-
-void scan_field_table(CommandContext& context, const MemberTable& table, std::uint64_t cursor,
-                      const ScanOptions& options) {
-  std::vector<const Element*> found;
-  const auto next = scan_members(table, cursor, options.count, [&](const Element& element) {
-    if (options.matches(element.name())) found.push_back(&element);
-  });
-  reply_scan_head(context, next, found.size() * (options.has_values ? 2 : 1));
-  for (const Element* element : found) {
-    context.reply.bulk(element->name());
-    if (options.has_values) context.reply.bulk(element->value());
-  }
-}
 
 void scan_packed(CommandContext& context, const Fields& fields, const ScanOptions& options) {
   const auto for_each_match = [&](auto&& visit) {
@@ -108,33 +88,26 @@ void hgetall(CommandContext& context) {
   if (const auto fields = fields_or_error(context, context.args[1])) reply_all(context, *fields);
 }
 
-void hkeys(CommandContext& context) {
+// HKEYS and HVALS.
+void reply_fields_or_values(CommandContext& context, MemberReplyForm form) {
   const auto fields = fields_or_error(context, context.args[1]);
-  if (!fields || reply_slowly(context, *fields, MemberReplyForm::kFields)) return;
+  if (!fields) return;
+  if (fields->table() != nullptr && reply_slowly(context, *fields->table(), form)) return;
   context.reply.array(fields->size());
-  fields->for_each([&context](const StringValue& field, const StringValue&) { reply_item(context, field); });
-}
-
-void hvals(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
-  if (!fields || reply_slowly(context, *fields, MemberReplyForm::kValues)) return;
-  context.reply.array(fields->size());
-  fields->for_each([&context](const StringValue&, const StringValue& value) { reply_item(context, value); });
+  fields->for_each([&](const StringValue& field, const StringValue& value) {
+    reply_item(context, form == MemberReplyForm::kFields ? field : value);
+  });
 }
 
 void hrandfield(CommandContext& context) {
   const bool counted = context.args.size() > 2;
-  RandomArguments how;
-  if (counted) {
-    const auto given = random_arguments(context, "withvalues");
-    if (!given) return;
-    how = *given;
-  }
+  const auto how = counted ? random_arguments(context, "withvalues") : RandomArguments();
+  if (!how) return;
   const auto fields = fields_or_error(context, context.args[1]);
   if (!fields) return;
-  if (counted) return reply_random_fields(context, *fields, how);
+  if (counted) return reply_random_fields(context, *fields, *how);
   if (fields->empty()) return context.reply.null();
-  pick_fields(context, *fields, how,
+  pick_fields(context, *fields, *how,
               [&context](const StringValue& field, const StringValue&) { reply_item(context, field); });
 }
 
@@ -148,7 +121,8 @@ void hscan(CommandContext& context) {
   const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kFields);
   if (reply_if_invalid(context, options)) return;
   if (const MemberTable* table = fields->table()) {
-    scan_field_table(context, *table, *cursor, *options);
+    reply_table_scan(context, *table, *cursor, *options,
+                     [](ReplyWriter& reply, const Element& element) { reply.bulk(element.value()); });
   } else {
     scan_packed(context, *fields, *options);
   }
@@ -157,8 +131,11 @@ void hscan(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kHashListingHandlers = {
-    {CommandId::kHgetall, hgetall}, {CommandId::kHkeys, hkeys}, {CommandId::kHrandfield, hrandfield},
-    {CommandId::kHscan, hscan},     {CommandId::kHvals, hvals},
+    {CommandId::kHgetall, hgetall},
+    {CommandId::kHkeys, with<reply_fields_or_values, MemberReplyForm::kFields>},
+    {CommandId::kHrandfield, hrandfield},
+    {CommandId::kHscan, hscan},
+    {CommandId::kHvals, with<reply_fields_or_values, MemberReplyForm::kValues>},
 };
 
 }  // namespace handlers

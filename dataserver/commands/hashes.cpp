@@ -48,9 +48,8 @@ void reply_value(CommandContext& context, const std::optional<StringValue>& valu
 std::optional<hashes::Fields> named_fields_or_error(CommandContext& context) {
   const hashes::HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now,
                                 Use::kRead);
-  if (!hash.is_other_type()) return hash.fields();
-  context.reply.error(errors::kWrongType);
-  return std::nullopt;
+  if (hash.is_other_type()) return refuse(context, errors::kWrongType);
+  return hash.fields();
 }
 
 void hdel(CommandContext& context) {

@@ -28,22 +28,17 @@ void push(CommandContext& context, ListEnd end, IfMissing if_missing) {
 
 void pop_list(CommandContext& context, ListEnd end) {
   const bool has_count = context.args.size() == 3;
-  std::int64_t count = 1;
   if (context.args.size() > 3) {
     return context.reply.error(
         fmt::format("ERR wrong number of arguments for '{}' command", to_lower(context.args[0])));
   }
-  if (has_count) {
-    const auto given =
-        bounded_argument(context, context.args[2], 0, "ERR value is out of range, must be positive");
-    if (!given) return;
-    count = *given;
-  }
+  const auto count = has_count ? bounded_argument(context, context.args[2], 0, errors::kNegativeCount) : 1;
+  if (!count) return;
   List list(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, list)) return;
   if (list.empty()) return has_count ? context.reply.null_array() : context.reply.null();
   BoundedReply bound(context.reply);
-  if (has_count) return pop_items(context, bound, list, context.args[1], end, count);
+  if (has_count) return pop_items(context, bound, list, context.args[1], end, *count);
   reply_item(context, list.at(end == ListEnd::kFront ? 0 : list.size() - 1));
   drop_popped(context, bound, list, context.args[1], end, 1);
 }
@@ -74,25 +69,21 @@ void lindex(CommandContext& context) {
 }
 
 void lrange(CommandContext& context) {
-  const auto first = integer_argument(context, context.args[2]);
-  if (!first) return;
-  const auto last = integer_argument(context, context.args[3]);
-  if (!last) return;
+  const auto ends = integer_pair(context, 2);
+  if (!ends) return;
   const List list(context.store, context.args[1], context.now, Use::kRead);
   if (reply_if_wrong_type(context, list)) return;
-  const RankRange range = RankRange::between(*first, *last, list.size());
+  const RankRange range = RankRange::between(ends->first, ends->second, list.size());
   BoundedReply bound(context.reply);
   reply_items(context, bound, list, range.first, range.count, ListEnd::kBack);
 }
 
 void ltrim(CommandContext& context) {
-  const auto first = integer_argument(context, context.args[2]);
-  if (!first) return;
-  const auto last = integer_argument(context, context.args[3]);
-  if (!last) return;
+  const auto ends = integer_pair(context, 2);
+  if (!ends) return;
   List list(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, list)) return;
-  const RankRange range = RankRange::between(*first, *last, list.size());
+  const RankRange range = RankRange::between(ends->first, ends->second, list.size());
   // Redis reports it even if nothing is removed.
   if (!list.empty()) tell_key_event(context, "ltrim", KeyEventClass::kList, context.args[1]);
   list.drop(ListEnd::kBack, list.size() - range.first - range.count);

@@ -4,8 +4,10 @@
 #include <cerrno>
 #include <cstdlib>
 #include <string>
+#include <vector>
 
 #include "dataserver/commands/arguments.h"
+#include "dataserver/store/types/member_scan.h"
 
 namespace ringhold {
 
@@ -24,6 +26,20 @@ void reply_scan_head(CommandContext& context, std::uint64_t cursor, std::size_t 
   context.reply.array(2);
   context.reply.bulk(std::to_string(cursor));
   context.reply.array(count);
+}
+
+void reply_table_scan(CommandContext& context, const MemberTable& table, std::uint64_t cursor,
+                      const ScanOptions& options, void (*reply_value)(ReplyWriter&, const Element&)) {
+  std::vector<const Element*> found;
+  const std::uint64_t next = scan_members(table, cursor, options.count, [&](const Element& element) {
+    if (options.matches(element.name())) found.push_back(&element);
+  });
+  const bool has_values = reply_value != nullptr && options.has_values;
+  reply_scan_head(context, next, found.size() * (has_values ? 2 : 1));
+  for (const Element* element : found) {
+    context.reply.bulk(element->name());
+    if (has_values) reply_value(context.reply, *element);
+  }
 }
 
 }  // namespace ringhold

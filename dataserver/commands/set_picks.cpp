@@ -11,7 +11,6 @@
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/set_replies.h"
-#include "dataserver/store/types/member_scan.h"
 #include "dataserver/store/types/set/repeated_members.h"
 #include "dataserver/store/types/set/sets.h"
 
@@ -101,16 +100,6 @@ void pop_count(CommandContext& context, std::size_t count) {
   }
 }
 
-void scan_member_table(CommandContext& context, const MemberTable& table, std::uint64_t cursor,
-                       const ScanOptions& options) {
-  std::vector<std::string_view> found;
-  const auto next = scan_members(table, cursor, options.count, [&](const Element& element) {
-    if (options.matches(element.name())) found.push_back(element.name());
-  });
-  reply_scan_head(context, next, found.size());
-  for (const std::string_view member : found) context.reply.bulk(member);
-}
-
 void scan_packed(CommandContext& context, const SetMembers& set, const ScanOptions& options) {
   std::vector<StringValue> found;
   set.for_each([&](const StringValue& member) {
@@ -125,7 +114,7 @@ void spop(CommandContext& context) {
   const auto args = context.args;
   if (args.size() > 3) return context.reply.error(errors::kSyntax);
   if (args.size() == 3) {
-    const auto count = bounded_argument(context, args[2], 0, "ERR value is out of range, must be positive");
+    const auto count = bounded_argument(context, args[2], 0, errors::kNegativeCount);
     if (count) pop_count(context, static_cast<std::size_t>(*count));
     return;
   }
@@ -139,22 +128,18 @@ void spop(CommandContext& context) {
 void srandmember(CommandContext& context) {
   const auto args = context.args;
   if (args.size() > 3) return context.reply.error(errors::kSyntax);
-  RandomArguments how;
   const bool counted = args.size() == 3;
-  if (counted) {
-    const auto given = random_arguments(context, "");
-    if (!given) return;
-    how = *given;
-  }
+  const auto how = counted ? random_arguments(context, "") : RandomArguments();
+  if (!how) return;
   const auto set = members_or_error(context, args[1]);
   if (!set) return;
   if (!counted && set->empty()) return context.reply.null();
-  const auto picks = picks_of(context, how, set->size());
+  const auto picks = picks_of(context, *how, set->size());
   if (!picks) return;
   BoundedReply bound(context.reply);
   if (counted) context.reply.array(*picks);
   if (*picks == 0) return;
-  pick_members(*set, how, context.seed, [&](const StringValue& member) {
+  pick_members(*set, *how, context.seed, [&](const StringValue& member) {
     if (!bound.is_over()) reply_item(context, member);
   });
 }
@@ -169,7 +154,7 @@ void sscan(CommandContext& context) {
   const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kMembers);
   if (reply_if_invalid(context, options)) return;
   if (const MemberTable* table = set->table()) {
-    scan_member_table(context, *table, *cursor, *options);
+    reply_table_scan(context, *table, *cursor, *options);
   } else {
     scan_packed(context, *set, *options);
   }

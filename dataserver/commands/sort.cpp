@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "common/base/limits.h"
@@ -48,13 +49,9 @@ bool reply_if_denied(CommandContext& context, std::string_view option, std::stri
 }
 
 bool take_limit(CommandContext& context, sorting::SortOptions& options, std::size_t i) {
-  const auto offset = integer_argument(context, context.args[i + 1]);
-  if (!offset) return false;
-  const auto count = integer_argument(context, context.args[i + 2]);
-  if (!count) return false;
-  options.offset = *offset;
-  options.count = *count;
-  return true;
+  const auto limit = integer_pair(context, i + 1);
+  if (limit) std::tie(options.offset, options.count) = *limit;
+  return limit.has_value();
 }
 
 bool take_by(CommandContext& context, sorting::SortOptions& options, std::string_view pattern) {
@@ -152,19 +149,11 @@ void run(CommandContext& context, bool may_store) {
   reply_sorted(context, parsed, result.elements);
 }
 
-void sort(CommandContext& context) {
-  run(context, true);
-}
-
-void sort_ro(CommandContext& context) {
-  run(context, false);
-}
-
 }  // namespace
 
 constinit const HandlerTable kSortHandlers = {
-    {CommandId::kSort, sort},
-    {CommandId::kSortRo, sort_ro},
+    {CommandId::kSort, with<run, /*may_store=*/true>},
+    {CommandId::kSortRo, with<run, /*may_store=*/false>},
 };
 
 }  // namespace ringhold::handlers

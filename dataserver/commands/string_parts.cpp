@@ -47,12 +47,11 @@ void setrange(CommandContext& context) {
 }
 
 void getrange(CommandContext& context) {
-  const auto first = integer_argument(context, context.args[2]);
-  if (!first) return;
-  const auto last = integer_argument(context, context.args[3]);
-  if (!last) return;
+  const auto ends = integer_pair(context, 2);
+  if (!ends) return;
   IntText scratch;
-  const auto result = strings::get_range(context.store, context.args[1], *first, *last, context.now, scratch);
+  const auto result =
+      strings::get_range(context.store, context.args[1], ends->first, ends->second, context.now, scratch);
   if (result.status == Status::kWrongType) return reply_error(context, result.status);
   if (result.value.size() >= limits::kLargeBytesMin) {
     const Entry& string = *find(context, context.args[1], Use::kWrite).entry;
@@ -60,13 +59,6 @@ void getrange(CommandContext& context) {
     if (reply_slowly(context, string, at, result.value.size())) return;
   }
   context.reply.bulk(result.value);
-}
-
-void incr(CommandContext& context) {
-  increment_by(context, 1);
-}
-void decr(CommandContext& context) {
-  increment_by(context, -1);
 }
 
 void incrby(CommandContext& context) {
@@ -93,9 +85,15 @@ void incrbyfloat(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kStringPartsHandlers = {
-    {CommandId::kAppend, append},           {CommandId::kDecr, decr},         {CommandId::kDecrby, decrby},
-    {CommandId::kGetrange, getrange},       {CommandId::kIncr, incr},         {CommandId::kIncrby, incrby},
-    {CommandId::kIncrbyfloat, incrbyfloat}, {CommandId::kSetrange, setrange}, {CommandId::kStrlen, strlen},
+    {CommandId::kAppend, append},
+    {CommandId::kDecr, with<increment_by, -1>},
+    {CommandId::kDecrby, decrby},
+    {CommandId::kGetrange, getrange},
+    {CommandId::kIncr, with<increment_by, 1>},
+    {CommandId::kIncrby, incrby},
+    {CommandId::kIncrbyfloat, incrbyfloat},
+    {CommandId::kSetrange, setrange},
+    {CommandId::kStrlen, strlen},
     {CommandId::kSubstr, getrange},
 };
 

@@ -1,6 +1,7 @@
 // Commands on ranges of a sorted set: by rank, by score, by name.
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "common/base/text.h"
@@ -35,12 +36,9 @@ bool take_option(CommandContext& context, ZsetRange& options, bool stores, std::
   if (!stores && equals_ignore_case(word, "withscores")) {
     options.with_scores = true;
   } else if (equals_ignore_case(word, "limit") && i + 2 < args.size()) {
-    const auto offset = integer_argument(context, args[i + 1]);
-    if (!offset) return false;
-    const auto count = integer_argument(context, args[i + 2]);
-    if (!count) return false;
-    options.offset = *offset;
-    options.count = *count;
+    const auto limit = integer_pair(context, i + 1);
+    if (!limit) return false;
+    std::tie(options.offset, options.count) = *limit;
     i += 2;
   } else if (!options.direction && equals_ignore_case(word, "rev")) {
     options.direction = Direction::kBackward;
@@ -73,13 +71,9 @@ bool parse_bounds(CommandContext& context, ZsetRange& range, std::size_t at) {
     case RangeBy::kRank:
       break;
   }
-  const auto first = integer_argument(context, context.args[at]);
-  if (!first) return false;
-  const auto last = integer_argument(context, context.args[at + 1]);
-  if (!last) return false;
-  range.first = *first;
-  range.last = *last;
-  return true;
+  const auto ends = integer_pair(context, at);
+  if (ends) std::tie(range.first, range.last) = *ends;
+  return ends.has_value();
 }
 
 // From the bounds at args[at] on. Empty after replying with an error.
@@ -195,11 +189,11 @@ void zremrangebylex(CommandContext& context) {
 }
 
 void zremrangebyrank(CommandContext& context) {
-  const auto first = integer_argument(context, context.args[2]);
-  if (!first) return;
-  const auto last = integer_argument(context, context.args[3]);
-  if (!last) return;
-  remove_range(context, [&](const ZsetView& view) { return RankRange::between(*first, *last, view.size()); });
+  const auto ends = integer_pair(context, 2);
+  if (!ends) return;
+  remove_range(context, [&](const ZsetView& view) {
+    return RankRange::between(ends->first, ends->second, view.size());
+  });
 }
 
 void zremrangebyscore(CommandContext& context) {

@@ -2,7 +2,6 @@
 // call.
 #include <cmath>
 #include <string>
-#include <vector>
 
 #include "common/command/pop_options.h"
 #include "dataserver/commands/arguments.h"
@@ -12,7 +11,6 @@
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/zset_arguments.h"
-#include "dataserver/store/types/member_scan.h"
 
 namespace ringhold::handlers {
 
@@ -49,16 +47,12 @@ void pop_end(CommandContext& context, End end) {
   const auto args = context.args;
   if (args.size() > 3) return context.reply.error(errors::kSyntax);
   const bool counted = args.size() == 3;
-  std::int64_t count = 1;
-  if (counted) {
-    const auto given = bounded_argument(context, args[2], 0, "ERR value is out of range, must be positive");
-    if (!given) return;
-    count = *given;
-  }
+  const auto count = counted ? bounded_argument(context, args[2], 0, errors::kNegativeCount) : 1;
+  if (!count) return;
   Zset zset(context.store, args[1], context.now);
   if (reply_if_wrong_type(context, zset)) return;
-  if (!zset.exists() || count == 0) return context.reply.array(0);
-  const std::size_t popped = std::min(zset.view().size(), static_cast<std::size_t>(count));
+  if (!zset.exists() || *count == 0) return context.reply.array(0);
+  const std::size_t popped = std::min(zset.view().size(), static_cast<std::size_t>(*count));
   BoundedReply bound(context.reply);
   const bool in_pairs = counted && context.reply.version() == RespVersion::k3;
   context.reply.array(in_pairs ? popped : 2 * popped);
@@ -166,16 +160,8 @@ void zscan(CommandContext& context) {
   const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kScoredMembers);
   if (reply_if_invalid(context, options)) return;
   if (view->is_packed()) return scan_packed(context, view->packed(), *options);
-  std::vector<const Element*> found;
-  const std::uint64_t next =
-      scan_members(view->large().members(), *cursor, options->count, [&](const Element& element) {
-        if (options->matches(element.name())) found.push_back(&element);
-      });
-  reply_scan_head(context, next, (options->has_values ? 2 : 1) * found.size());
-  for (const Element* element : found) {
-    context.reply.bulk(element->name());
-    if (options->has_values) context.reply.number_text(score_of(*element));
-  }
+  reply_table_scan(context, view->large().members(), *cursor, *options,
+                   [](ReplyWriter& reply, const Element& element) { reply.number_text(score_of(element)); });
 }
 
 }  // namespace

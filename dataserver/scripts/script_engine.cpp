@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/lookup_error.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/store/store.h"
@@ -308,36 +309,32 @@ void ScriptEngine::run(CommandContext& context) {
 }
 
 bool ScriptEngine::run_script(CommandContext& context) {
-  const auto refuse = [&context](std::string_view error) {
-    context.reply.error(error);
-    return false;
-  };
   const auto args = context.args;
   const CommandRow& row = *find_command(args).row;
-  if (names_no_script(row, args)) return refuse(kUnknownScript);
+  if (names_no_script(row, args)) return fail(context, kUnknownScript);
   std::vector<std::uint32_t> positions;
   if (const Result<void> keys = key_positions(row, args, positions); !keys)
-    return refuse(keys.error().message);
+    return fail(context, keys.error().message);
   // Compiling may pause, and other clients select their databases meanwhile.
   const Database database = context.store.database();
   const Known script = find(context);
   context.store.select(database);
   if (script == nullptr) return false;
   if (script->has_flags && script->may_write && row.is_read_only())
-    return refuse("ERR Can not execute a script with write flag using *_ro command.");
+    return fail(context, "ERR Can not execute a script with write flag using *_ro command.");
   // A function may change the variables of its library, which a failed trial could not take back.
-  if (is_on_trial_ && !script->function.empty() && script->may_write) return refuse(kNeedsLog);
+  if (is_on_trial_ && !script->function.empty() && script->may_write) return fail(context, kNeedsLog);
   ScriptCalls::Rights rights;
   if (context.caller != nullptr && !context.caller->empty()) {
     rights.user = caller_of(*context.caller);
     if (rights.user == nullptr)
-      return refuse("NOPERM this user has rules of a later release: upgrade the data servers");
+      return fail(context, "NOPERM this user has rules of a later release: upgrade the data servers");
   }
   rights.may_write = script->may_write && !row.is_read_only();
   const bool is_full = rights.may_write && options_.is_full();
   rights.may_add = !is_full || (script->has_flags && script->may_run_without_memory);
   if (is_full && !script->may_run_without_memory)
-    return refuse("OOM command not allowed when used memory > 'maxmemory'.");
+    return fail(context, "OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
   ScriptCalls calls(context, std::move(rights), options_.now, *hooks_);
   running_ = &calls;
