@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/checksum.h"
 #include "common/base/limits.h"
+#include "common/wire/codec.h"
 
 namespace ringhold {
 
@@ -23,15 +24,6 @@ constexpr std::size_t kCompressedHeadBytes = 4;
 template <typename Number>
 void append_number(std::string& out, Number value) {
   for (std::size_t i = 0; i < sizeof value; ++i) out.push_back(static_cast<char>(value >> (8 * i)));
-}
-
-template <typename Number>
-Number number_at(std::string_view bytes, std::size_t at) {
-  Number value = 0;
-  for (std::size_t i = 0; i < sizeof value; ++i) {
-    value = static_cast<Number>(value | Number{static_cast<std::uint8_t>(bytes[at + i])} << (8 * i));
-  }
-  return value;
 }
 
 // The checksum of a chunk, of which `front` is length and kind.
@@ -53,7 +45,7 @@ Error cut_off(std::uint64_t offset) {
 // Nothing: it is not what the writer makes.
 std::optional<std::string> decompress(std::string_view stored) {
   if (stored.size() <= kCompressedHeadBytes) return std::nullopt;
-  const std::size_t bytes = number_at<std::uint32_t>(stored, 0);
+  const std::size_t bytes = load_fixed<std::uint32_t>(stored, 0);
   if (bytes > limits::kBackupCompressedBytesMax) return std::nullopt;
   stored.remove_prefix(kCompressedHeadBytes);
   std::string body(bytes, '\0');
@@ -108,7 +100,7 @@ Result<ChunkReader> ChunkReader::open(std::unique_ptr<ReadableFile> file) {
   if (!header) return header.error();
   if (!header->starts_with(kBackupMagic))
     return Error{"it is not a Ringhold backup (it does not begin with RINGHOLD)"};
-  const auto version = number_at<std::uint32_t>(*header, kBackupMagic.size());
+  const auto version = load_fixed<std::uint32_t>(*header, kBackupMagic.size());
   if (version < kBackupVersionMin || version > kBackupVersion) {
     return Error{fmt::format("it has format version {}, but this release reads only versions {} to {}",
                              version, kBackupVersionMin, kBackupVersion)};
@@ -140,7 +132,7 @@ Result<std::string> ChunkReader::read(std::uint64_t bytes) {
 }
 
 std::uint64_t ChunkReader::bytes_of_chunk(std::string_view front) {
-  const std::uint64_t length = front.size() < kChunkHeaderBytes ? 0 : number_at<std::uint32_t>(front, 0);
+  const std::uint64_t length = front.size() < kChunkHeaderBytes ? 0 : load_fixed<std::uint32_t>(front, 0);
   // A longer one is refused by its header.
   return kChunkHeaderBytes + (length > limits::kBackupChunkBytesMax ? 0 : length);
 }
@@ -150,11 +142,11 @@ Result<Chunk> ChunkReader::next() {
   chunk.offset = offset_;
   const Result<std::string> header = read(kChunkHeaderBytes);
   if (!header) return header.error();
-  const auto length = number_at<std::uint32_t>(*header, 0);
-  const auto kind = number_at<std::uint8_t>(*header, 4);
+  const auto length = load_fixed<std::uint32_t>(*header, 0);
+  const auto kind = load_fixed<std::uint8_t>(*header, 4);
   const bool is_compressed = version_ > kBackupVersionUncompressed && (kind & kCompressed) != 0;
   chunk.kind = static_cast<ChunkKind>(is_compressed ? kind - kCompressed : kind);
-  const auto checksum = number_at<std::uint64_t>(*header, kLengthAndKindBytes);
+  const auto checksum = load_fixed<std::uint64_t>(*header, kLengthAndKindBytes);
   if (length > limits::kBackupChunkBytesMax || length > file_bytes() - offset_) {
     return Error{fmt::format(
         "it is damaged or incomplete at byte {}: a chunk should have {} bytes, but only {} are left",

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/wire/codec.h"
+
 namespace ringhold {
 
 // The pointer goes in as an rvalue: from an lvalue, cereal 1.3 takes the size of an element to be that of the
@@ -38,9 +40,7 @@ class ArchiveWriter {
   // Overwrites the number at offset `at`.
   template <typename Number>
   void put_back(std::size_t at, Number value) {
-    for (std::size_t i = 0; i < sizeof value; ++i) {
-      sink_.bytes[at + i] = static_cast<char>(static_cast<std::uint64_t>(value) >> (8 * i));
-    }
+    store_fixed(sink_.bytes.data() + at, value);
   }
 
   std::size_t bytes() const { return sink_.bytes.size(); }

@@ -5,6 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/wire/codec.h"
 #include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold {
@@ -19,10 +20,7 @@ std::string encode_field_item(const FieldItem& field) {
 std::optional<FieldItem> decode_field_item(std::string_view item) {
   if (item.size() < FieldItem::kDeadlineBytes) return std::nullopt;
   const std::string_view name = item.substr(0, item.size() - FieldItem::kDeadlineBytes);
-  std::uint64_t bits = 0;
-  for (std::size_t i = item.size(); i > name.size(); --i)
-    bits = bits << 8U | static_cast<std::uint8_t>(item[i - 1]);
-  const auto deadline = static_cast<UnixMs>(bits);
+  const auto deadline = load_fixed<UnixMs>(item, name.size());
   if (deadline != kNoDeadline && (deadline < 1 || deadline > limits::kFieldDeadlineMax)) return std::nullopt;
   return FieldItem{name, deadline};
 }

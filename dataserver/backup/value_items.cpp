@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "common/json/canonical.h"
+#include "common/wire/codec.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/types/documents.h"
@@ -23,8 +24,7 @@ namespace ringhold {
 
 ScoreItem score_item(double score) {
   ScoreItem item{};
-  const auto bits = std::bit_cast<std::uint64_t>(score);
-  for (std::size_t i = 0; i < sizeof item.bytes; ++i) item.bytes[i] = static_cast<char>(bits >> (8 * i));
+  store_fixed(item.bytes, std::bit_cast<std::uint64_t>(score));
   return item;
 }
 
@@ -85,10 +85,7 @@ void visit_zset(const Entry& entry, const VisitItem& visit) {
 
 Result<double> score_from(std::string_view bytes) {
   if (bytes.size() != sizeof(double)) return Error{"a score is not 8 bytes long"};
-  std::uint64_t bits = 0;
-  for (std::size_t i = 0; i < sizeof bits; ++i)
-    bits |= std::uint64_t{static_cast<std::uint8_t>(bytes[i])} << (8 * i);
-  const auto score = std::bit_cast<double>(bits);
+  const auto score = std::bit_cast<double>(load_fixed<std::uint64_t>(bytes));
   if (std::isnan(score)) return Error{"a score is not a number"};
   return score;
 }
