@@ -139,12 +139,10 @@ void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
                                      {"replicate_commands", replicate_commands},
                                      {"set_repl", set_repl},
                                      {"breakpoint", breakpoint},
-                                     {"debug", debug_text}};
+                                     {"debug", debug_text},
+                                     {nullptr, nullptr}};
   lua_newtable(lua);
-  for (const luaL_Reg& one : kFunctions) {
-    lua_pushcfunction(lua, one.func);
-    lua_setfield(lua, -2, one.name);
-  }
+  luaL_register(lua, nullptr, kFunctions);
   add<&RedisLibrary::check_command>(lua, "acl_check_cmd");
   add<&RedisLibrary::call>(lua, "call");
   add<&RedisLibrary::call_protected>(lua, "pcall");

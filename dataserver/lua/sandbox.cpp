@@ -162,11 +162,6 @@ void open_library(lua_State* lua, const char* name, lua_CFunction open) {
   lua_call(lua, 1, 0);
 }
 
-void add_library(lua_State* lua, const char* name, void (*push)(lua_State*)) {
-  push(lua);
-  lua_setglobal(lua, name);
-}
-
 // Methods of strings go by the real table. What getmetatable("") shows cannot change it.
 void protect_string_methods(lua_State* lua) {
   lua_pushliteral(lua, "");
@@ -220,12 +215,14 @@ void open_libraries(lua_State* lua, StepBudget& budget) {
   open_library(lua, LUA_MATHLIBNAME, luaopen_math);
   replace_string_patterns(lua, budget);
   replace_unsafe_functions(lua, budget);
-  add_library(lua, "bit", push_bit_library);
+  push_bit_library(lua);
+  lua_setglobal(lua, "bit");
   push_json_library(lua, &budget);
   lua_setglobal(lua, "cjson");
   push_msgpack_library(lua, &budget);
   lua_setglobal(lua, "cmsgpack");
-  add_library(lua, "struct", push_struct_library);
+  push_struct_library(lua);
+  lua_setglobal(lua, "struct");
 
   lua_register(lua, "getmetatable", get_metatable);
   lua_register(lua, "pcall", protected_call);

@@ -112,9 +112,7 @@ bool has_expected_layout(lua_State* lua) {
   if (shared_state(lua).allocate != allocate || shared_state(lua).allocator != allocator) return false;
   constexpr std::string_view kSample = "sample";
   push_text(lua, kSample);
-  std::size_t size = 0;
-  const char* bytes = lua_tolstring(lua, -1, &size);
-  const bool is_same = std::string_view(bytes, size) == kSample;
+  const bool is_same = text_at(lua, -1) == kSample;
   lua_pop(lua, 1);
   return is_same;
 }

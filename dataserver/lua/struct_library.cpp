@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "dataserver/lua/character_class.h"
+#include "dataserver/lua/lua_text.h"
 
 namespace ringhold::lua {
 namespace {
@@ -180,12 +181,11 @@ lua_Number struct_float_at(const char* data, const StructFormat& format) {
 
 // Returns how many bytes it added.
 std::size_t add_struct_string(lua_State* lua, luaL_Buffer* out, int argument, const StructFormat& format) {
-  std::size_t length = 0;
-  const char* const text = luaL_checklstring(lua, argument, &length);
-  const std::size_t size = format.size() == 0 ? length : format.size();
+  const std::string_view text = check_text(lua, argument);
+  const std::size_t size = format.size() == 0 ? text.size() : format.size();
   // Redis names the argument behind the one that it means.
-  luaL_argcheck(lua, length >= size, argument + 1, "string too short");
-  luaL_addlstring(out, text, size);
+  luaL_argcheck(lua, text.size() >= size, argument + 1, "string too short");
+  luaL_addlstring(out, text.data(), size);
   if (format.option() != 's') return size;
   luaL_addlstring(out, "", 1);
   return size + 1;
@@ -257,18 +257,17 @@ struct StructInput {
 
 int struct_unpack(lua_State* lua) {
   StructFormat format(lua);
-  std::size_t length = 0;
-  const char* const data = luaL_checklstring(lua, 2, &length);
+  const std::string_view data = check_text(lua, 2);
   const auto start = static_cast<std::size_t>(luaL_optinteger(lua, 3, 1));
   luaL_argcheck(lua, start > 0, 3, "offset must be 1 or greater");
-  StructInput in{.lua = lua, .bytes = {data, length}, .position = start - 1};
+  StructInput in{.lua = lua, .bytes = data, .position = start - 1};
   const int arguments = lua_gettop(lua);
   while (format.next(in.position)) {
     in.position += format.padding();
     in.need(format.size());
     // For the value and the position behind the last one.
     luaL_checkstack(lua, 2, "too many results");
-    const char* const at = data + in.position;
+    const char* const at = data.data() + in.position;
     std::size_t size = format.size();
     switch (format.option()) {
       case 'x':
@@ -315,13 +314,10 @@ int struct_size(lua_State* lua) {
 }  // namespace
 
 void push_struct_library(lua_State* lua) {
+  constexpr luaL_Reg kFunctions[] = {
+      {"pack", struct_pack}, {"unpack", struct_unpack}, {"size", struct_size}, {nullptr, nullptr}};
   lua_createtable(lua, 0, 3);
-  lua_pushcfunction(lua, struct_pack);
-  lua_setfield(lua, -2, "pack");
-  lua_pushcfunction(lua, struct_unpack);
-  lua_setfield(lua, -2, "unpack");
-  lua_pushcfunction(lua, struct_size);
-  lua_setfield(lua, -2, "size");
+  luaL_register(lua, nullptr, kFunctions);
 }
 
 }  // namespace ringhold::lua
