@@ -37,7 +37,6 @@ struct ScanPosition {
     return slot >= end_slot(database) ? 0 : std::uint64_t{slot - first_slot(database)} << kHashBits | hash;
   }
   HashOrder order() const { return {hash << (HashOrder::kBits - kHashBits)}; }
-  ScanPosition next_slot() const { return {slot + 1, 0}; }
 
   // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const ScanPosition&) const = default;

@@ -1,15 +1,13 @@
 #include "dataserver/store/types/string/value_tag.h"
 
+#include <fmt/format.h>
+
 #include "common/base/checksum.h"
 
 namespace ringhold {
 
 std::string value_tag(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  const std::uint64_t hash = checksum(bytes);
-  std::string tag;
-  for (int shift = 60; shift >= 0; shift -= 4) tag += kDigits[hash >> shift & 15U];
-  return tag;
+  return fmt::format("{:016x}", checksum(bytes));
 }
 
 bool is_tag_list(std::string_view tags) {
