@@ -106,15 +106,15 @@ Result<void> ShardKeys::take(const Record& record) {
   for (const LoadJob& job : jobs_) {
     if (!job.open_values.empty() && job.open_values.contains({database, std::string(record.key)})) return {};
   }
-  Result<void> taken = sink_.take(record);
+  Result<void> taken = inner().take(record);
   has_failed_ = !taken;
   return taken;
 }
 
 void ShardKeys::advance(std::uint64_t done, std::uint64_t total) {
   const double part = total == 0 ? 0 : static_cast<double>(done) / static_cast<double>(total);
-  sink_.advance(scale_.done + static_cast<std::uint64_t>(part * static_cast<double>(scale_.share)),
-                scale_.total);
+  inner().advance(scale_.done + static_cast<std::uint64_t>(part * static_cast<double>(scale_.share)),
+                  scale_.total);
 }
 
 Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string& name, RecordSink& sink) {

@@ -77,7 +77,7 @@ bool changes_nothing(const raft::Entry& entry);
 
 // A filter that forwards only the keys of the given slots and databases. It also drops the incomplete large
 // values that a restore or import was still building.
-class ShardKeys final : public RecordSink {
+class ShardKeys final : public ForwardingSink {
  public:
   // Maps this filter's progress to the range from `done` to `done + share`, out of `total`.
   struct Scale {
@@ -86,21 +86,15 @@ class ShardKeys final : public RecordSink {
     std::uint64_t total = 0;
   };
   ShardKeys(RecordSink& sink, const SlotSet& units, const LoadJobs& jobs, Scale scale)
-      : sink_(sink), units_(units), jobs_(jobs), scale_(scale) {}
+      : ForwardingSink(sink), units_(units), jobs_(jobs), scale_(scale) {}
 
   Result<void> take(const Record& record) override;
-  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    return sink_.take_incompatible(database, key, cause);
-  }
   void advance(std::uint64_t done, std::uint64_t total) override;
   // True if the wrapped sink has returned an error. This distinguishes the sink's errors from the source's
   // errors.
   bool has_failed() const { return has_failed_; }
 
  private:
-  RecordSink& sink_;
   SlotSet units_;
   const LoadJobs& jobs_;
   Scale scale_;

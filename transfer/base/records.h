@@ -104,6 +104,25 @@ class RecordSink {
   virtual void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
 };
 
+// A sink that passes records, libraries and incompatible keys to another sink, unless a subclass overrides
+// the function. It does not pass on warnings or progress.
+class ForwardingSink : public RecordSink {
+ public:
+  explicit ForwardingSink(RecordSink& sink) : sink_(sink) {}
+  Result<void> take(const Record& record) override { return sink_.take(record); }
+  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
+  }
+
+ protected:
+  RecordSink& inner() const { return sink_; }
+
+ private:
+  RecordSink& sink_;
+};
+
 // A source of records that can be read repeatedly. Every reading yields the same records in the same order,
 // even in another process.
 class Source {

@@ -15,29 +15,25 @@ namespace {
 
 // Passes on the records that the command line selects, with the database numbers that they get in the
 // destination.
-class ExportFilter final : public RecordSink {
+class ExportFilter final : public ForwardingSink {
  public:
   ExportFilter(const Context& context, Selection selection, RecordSink& out)
-      : context_(context), selection_(std::move(selection)), out_(out) {}
+      : ForwardingSink(out), context_(context), selection_(std::move(selection)) {}
 
   Result<void> take(const Record& record) override {
-    if (!selection().takes(record.database, record.key)) return {};
+    if (!selection_.takes(record.database, record.key)) return {};
     const Result<Database> place = destination_of(record.database);
     if (!place) return place.error();
     Record placed = record;
     placed.database = place->number;
-    origins_.try_emplace(place->number, selection().number_of(record.database).value_or(record.database));
+    origins_.try_emplace(place->number, selection_.number_of(record.database).value_or(record.database));
     keys_ += record.is_last ? 1 : 0;
-    return out_.take(placed);
+    return inner().take(placed);
   }
   Result<void> take_library(std::string_view code) override {
-    if (selection().is_partial()) return {};
+    if (selection_.is_partial()) return {};
     ++libraries_;
-    return out_.take_library(code);
-  }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    return out_.take_incompatible(database, key, cause);
+    return inner().take_library(code);
   }
   void warn(std::string_view text) override { context_.progress.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override {
@@ -50,10 +46,8 @@ class ExportFilter final : public RecordSink {
   const ExportSource::Origins& origins() const { return origins_; }
 
  private:
-  const Selection& selection() const { return selection_; }
-
   Result<Database> destination_of(SourceDatabase source) {
-    const std::optional<Database> target = selection().target_of(source);
+    const std::optional<Database> target = selection_.target_of(source);
     if (!target)
       return Error{fmt::format("database {} has keys, and --database gives its number to another one",
                                source_database_name(source))};
@@ -69,7 +63,6 @@ class ExportFilter final : public RecordSink {
 
   const Context& context_;
   Selection selection_;
-  RecordSink& out_;
   DatabaseSet used_databases_;
   ExportSource::Origins origins_;
   std::uint64_t keys_ = 0;

@@ -13,19 +13,13 @@ namespace {
 
 // Collects the warnings about an RDB instead of forwarding them, because the RDB may be read more or less
 // often than its records are yielded.
-class WarningCollector final : public RecordSink {
+class WarningCollector final : public ForwardingSink {
  public:
-  WarningCollector(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
-  Result<void> take(const Record& record) override { return sink_.take(record); }
-  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    return sink_.take_incompatible(database, key, cause);
-  }
+  WarningCollector(RecordSink& sink, std::set<std::string>& warnings)
+      : ForwardingSink(sink), warnings_(warnings) {}
   void warn(std::string_view text) override { warnings_.emplace(text); }
 
  private:
-  RecordSink& sink_;
   std::set<std::string>& warnings_;
 };
 

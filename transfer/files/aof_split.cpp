@@ -5,9 +5,9 @@
 #include <numeric>
 
 #include "common/base/checksum.h"
-#include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "transfer/files/aof_replay.h"
+#include "transfer/files/redis_writes.h"
 
 namespace ringhold::transfer {
 
@@ -55,14 +55,6 @@ std::size_t words_per_key(const CommandRow* row) {
   return row->id == CommandId::kMset                                   ? 2
          : row->id == CommandId::kDel || row->id == CommandId::kUnlink ? 1
                                                                        : 0;
-}
-
-bool has_sort_pattern(CommandWords words) {
-  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
-    const bool is_pattern = equals_ignore_case(words[i], "by") || equals_ignore_case(words[i], "get");
-    if (is_pattern && words[i + 1].find('*') != std::string_view::npos) return true;
-  }
-  return false;
 }
 
 class TieFinder final : public AofSink {

@@ -314,4 +314,12 @@ std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> w
   return write;
 }
 
+bool has_sort_pattern(std::span<const std::string_view> words) {
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    const bool is_pattern = equals_ignore_case(words[i], "by") || equals_ignore_case(words[i], "get");
+    if (is_pattern && words[i + 1].find('*') != std::string_view::npos) return true;
+  }
+  return false;
+}
+
 }  // namespace ringhold::transfer

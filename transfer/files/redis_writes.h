@@ -48,4 +48,7 @@ inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CR
 // Returns nullopt unless the command belongs to a data type that Ringhold does not have.
 std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words);
 
+// Returns true if a SORT has a BY or GET pattern, with which it may read any key.
+bool has_sort_pattern(std::span<const std::string_view> words);
+
 }  // namespace ringhold::transfer

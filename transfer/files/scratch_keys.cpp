@@ -26,10 +26,10 @@ constexpr std::size_t kCopiedItemsMax = 1024;
 }  // namespace
 
 // Translates the database numbers of one store's records back to the source's numbers.
-class ScratchKeys::Renumbering final : public RecordSink {
+class ScratchKeys::Renumbering final : public ForwardingSink {
  public:
   Renumbering(const ScratchKeys& keys, std::size_t index, RecordSink& sink, const OnProgress& on_progress)
-      : keys_(keys), index_(index), sink_(sink), on_progress_(on_progress) {
+      : ForwardingSink(sink), keys_(keys), index_(index), on_progress_(on_progress) {
     for (const auto& [database, place] : keys.locations_) {
       if (place / kSelectableDatabases == index) numbers_.at(place % kSelectableDatabases) = database;
     }
@@ -38,17 +38,12 @@ class ScratchKeys::Renumbering final : public RecordSink {
   Result<void> take(const Record& record) override {
     Record renumbered = record;
     renumbered.database = numbers_.at(record.database);
-    if (record.type != ValueType::kStream) return sink_.take(renumbered);
+    if (record.type != ValueType::kStream) return inner().take(renumbered);
     const Store& store = *keys_.stores_[index_];
     const Database database{static_cast<std::uint8_t>(record.database)};
     const Incompatibility* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
-    if (cause == nullptr) return sink_.take(renumbered);
+    if (cause == nullptr) return inner().take(renumbered);
     return take_incompatible(renumbered.database, record.key, *cause);
-  }
-  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    return sink_.take_incompatible(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override {
     const double part = total == 0 ? 1 : static_cast<double>(done) / static_cast<double>(total);
@@ -58,7 +53,6 @@ class ScratchKeys::Renumbering final : public RecordSink {
  private:
   const ScratchKeys& keys_;
   std::size_t index_;
-  RecordSink& sink_;
   const OnProgress& on_progress_;
   std::array<SourceDatabase, kSelectableDatabases> numbers_{};
 };

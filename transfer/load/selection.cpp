@@ -9,20 +9,13 @@
 
 #include "common/base/text.h"
 #include "common/tenants/database_name.h"
+#include "transfer/base/pieces.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-std::vector<std::string_view> split_at_commas(std::string_view text) {
-  std::vector<std::string_view> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(", "), text.size());
-    if (end > 0) words.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
-}
+constexpr std::string_view kListSeparators = ", ";
 
 std::optional<SourceDatabase> parse_source_database(std::string_view word) {
   if (equals_ignore_case(word, "one-redis")) return kOneRedisSource;
@@ -42,8 +35,8 @@ std::optional<Database> same_database(SourceDatabase database) {
 Result<void> Selection::add_databases(std::string_view text) {
   // Reject an empty argument. Otherwise an unset variable in a script would select all databases for
   // --replace.
-  if (split_at_commas(text).empty()) return Error{"it names no database"};
-  for (const std::string_view word : split_at_commas(text)) {
+  if (pieces_between(text, kListSeparators).empty()) return Error{"it names no database"};
+  for (const std::string_view word : pieces_between(text, kListSeparators)) {
     const std::size_t equals = word.find('=');
     const std::optional<SourceDatabase> from = parse_source_database(word.substr(0, equals));
     const std::optional<SourceDatabase> to = parse_source_database(word.substr(equals + 1));
@@ -76,7 +69,7 @@ Result<void> Selection::set_match(const std::string& pattern) {
 }
 
 Result<void> Selection::add_skipped(std::string_view text) {
-  for (const std::string_view word : split_at_commas(text)) {
+  for (const std::string_view word : pieces_between(text, kListSeparators)) {
     const std::optional<IncompatibilityKind> reason = parse_incompatibility(word);
     if (!reason)
       return Error{fmt::format("'{}' is not one of {}", printable(word), all_incompatibility_names())};

@@ -41,7 +41,7 @@ Result<RdbSummary> MastersSink::read_copy(std::size_t master, Spool& copy) {
   has_read_first_ = has_read_first_ || master == 0;
   std::uint64_t offset = 0;
   const auto read = [&] {
-    sink_.advance(bytes_read_ + offset, total_bytes_);
+    inner().advance(bytes_read_ + offset, total_bytes_);
     Result<std::string> bytes = copy.read(offset);
     if (bytes) offset += bytes->size();
     return bytes;
@@ -55,7 +55,7 @@ Result<RdbSummary> MastersSink::read_copy(std::size_t master, Spool& copy) {
 Result<void> MastersSink::take(const Record& record) {
   if (record.type == ValueType::kJson && has_huge_integer(record.items.front())) has_huge_integers_ = true;
   const SlotSet* slots = source_.slots(master_);
-  if (slots == nullptr || (*slots)[slot_of(record.key).value]) return sink_.take(record);
+  if (slots == nullptr || (*slots)[slot_of(record.key).value]) return inner().take(record);
   return Error{fmt::format("{} has the key '{}' of another master's slot: {}",
                            source_.address(master_).text(), printable(record.key),
                            resharding_error().message)};
@@ -63,11 +63,12 @@ Result<void> MastersSink::take(const Record& record) {
 
 Result<void> MastersSink::take_library(std::string_view code) {
   const bool is_new = library_checksums_.insert(checksum(code)).second;
-  if (master_ == 0) return sink_.take_library(code);
+  if (master_ == 0) return inner().take_library(code);
   if (is_new && has_read_first_)
-    sink_.warn(fmt::format("the library '{}' of {} is left out: functions come from {}, which has other ones",
-                           printable(code.substr(0, code.find('\n'))), source_.address(master_).text(),
-                           source_.address(0).text()));
+    inner().warn(
+        fmt::format("the library '{}' of {} is left out: functions come from {}, which has other ones",
+                    printable(code.substr(0, code.find('\n'))), source_.address(master_).text(),
+                    source_.address(0).text()));
   return {};
 }
 

@@ -15,12 +15,12 @@ namespace ringhold::transfer {
 
 // Forwards the records of several masters as if they came from one source. Each master of a Redis Cluster has
 // its own function libraries, and only the first master's libraries are forwarded.
-class MastersSink final : public RecordSink {
+class MastersSink final : public ForwardingSink {
  public:
   // `bytes` is the total size of the RDB files that will be read. The referenced objects must outlive the
   // sink.
   MastersSink(const RedisSource& source, RecordSink& sink, std::uint64_t bytes)
-      : source_(source), sink_(sink), total_bytes_(bytes) {}
+      : ForwardingSink(sink), source_(source), total_bytes_(bytes) {}
 
   // Reads one master's RDB file. The masters must be read in order.
   Result<RdbSummary> read_copy(std::size_t master, Spool& copy);
@@ -29,15 +29,10 @@ class MastersSink final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
-                                 const Incompatibility& cause) override {
-    return sink_.take_incompatible(database, key, cause);
-  }
-  void warn(std::string_view text) override { sink_.warn(text); }
+  void warn(std::string_view text) override { inner().warn(text); }
 
  private:
   const RedisSource& source_;
-  RecordSink& sink_;
   std::uint64_t total_bytes_;
   std::uint64_t bytes_read_ = 0;
   std::size_t master_ = 0;

@@ -6,20 +6,11 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "transfer/base/pieces.h"
 
 namespace ringhold::transfer {
 
 namespace {
-
-std::vector<std::string_view> pieces_between(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> pieces;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(separators), text.size());
-    if (end > 0) pieces.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return pieces;
-}
 
 // Returns one field of a keyspace line such as "keys=3,expires=0".
 std::uint64_t keyspace_stat(std::string_view line, std::string_view name) {

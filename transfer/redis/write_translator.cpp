@@ -30,14 +30,6 @@ std::size_t index_of_option(Words words, std::size_t first, std::string_view opt
   return first;
 }
 
-bool reads_by_pattern(const CommandRow& row, Words words) {
-  for (std::size_t at = 2; row.keys.patterns && at + 1 < words.size(); ++at) {
-    const bool has_pattern = equals_ignore_case(words[at], "by") || equals_ignore_case(words[at], "get");
-    if (has_pattern && words[at + 1].find('*') != std::string_view::npos) return true;
-  }
-  return false;
-}
-
 bool only_deletes(const CommandRow& row) {
   return row.id == CommandId::kDel || row.id == CommandId::kUnlink;
 }
@@ -371,7 +363,7 @@ Result<void> WriteTranslator::handle_partly_imported(const CommandRow& row, Word
 }
 
 Result<void> WriteTranslator::check_patterns(const CommandRow& row, Words words) const {
-  if (!reads_by_pattern(row, words)) return {};
+  if (!row.keys.patterns || !has_sort_pattern(words)) return {};
   if (options_.selection->has_match() || has_skipped_keys())
     return cannot_follow(words, "may read keys that --match or --skip leaves out");
   if (!is_sharded()) return {};
