@@ -10,6 +10,7 @@
 #include "cluster/events/topology_events.h"
 #include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 #include "proxy/control.h"
 
 namespace ringhold {
@@ -241,8 +242,7 @@ ClusterStatus Control::status() const {
     // Several shards may wait for the same.
     const std::string waits =
         leader != servers_.end() && leader->second.pong ? leader->second.pong->waits : "";
-    if (!waits.empty() && std::find(status.waits.begin(), status.waits.end(), waits) == status.waits.end())
-      status.waits.push_back(waits);
+    if (!waits.empty() && !contains(status.waits, waits)) status.waits.push_back(waits);
   }
   add_forecast(status, *topology);
   add_removed_without_leader(status);

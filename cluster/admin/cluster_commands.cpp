@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/admin/cluster_view.h"
+#include "common/base/linear_search.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "common/process/standalone.h"
@@ -241,9 +242,7 @@ constexpr Entry kEntries[] = {
 };
 
 const Entry* find_entry(const CommandRow& row) {
-  const auto* entry = std::find_if(std::begin(kEntries), std::end(kEntries),
-                                   [&row](const Entry& candidate) { return candidate.id == row.id; });
-  return entry == std::end(kEntries) ? nullptr : entry;
+  return find_by(kEntries, &Entry::id, row.id);
 }
 
 }  // namespace

@@ -7,14 +7,11 @@
 #include "cluster/control/part.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 
 namespace ringhold::control {
 
 namespace {
-
-bool lists(const ShardSpec& spec, const Address& address) {
-  return std::find(spec.replicas.begin(), spec.replicas.end(), address) != spec.replicas.end();
-}
 
 // Why a cache that has keys cannot be added for the shard `spec`; empty if it can.
 std::string why_cache_stays_outside(const ServerFacts& server, const Address& address, const ShardSpec& spec,
@@ -42,7 +39,7 @@ const Address& founder_of(const Servers& servers, const ShardSpec& spec) {
     if (server != nullptr && server->holds && !server->holds->shard.is_none()) {
       const Address* leader = leader_of(servers, server->holds->shard);
       // It was removed from another shard, and still has its data.
-      if (leader != nullptr && !lists(spec, *leader)) continue;
+      if (leader != nullptr && !contains(spec.replicas, *leader)) continue;
       rank = leader != nullptr && *leader == address ? 3 : 2;
     }
     if (rank <= best) continue;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 
 namespace ringhold::control {
 
@@ -16,13 +17,6 @@ bool lists(const Shard& shard, std::string_view address) {
                      [address](const Address& one) { return one.text() == address; });
 }
 
-// By its id: its name may have been another when the directory was made.
-const Shard* shard_of(const Topology& topology, const Id128& id) {
-  const auto found = std::find_if(topology.shards.begin(), topology.shards.end(),
-                                  [&id](const Shard& shard) { return shard.id == id; });
-  return found == topology.shards.end() ? nullptr : &*found;
-}
-
 bool is_heard(const LedShard::Member& member, MonoTime now) {
   return member.heard_at && now - *member.heard_at <= limits::kPeerHeardOfLate;
 }
@@ -30,16 +24,11 @@ bool is_heard(const LedShard::Member& member, MonoTime now) {
 }  // namespace
 
 const LedShard::Member* LedShard::find(raft::ReplicaId one) const {
-  const auto found = std::find_if(members.begin(), members.end(),
-                                  [&one](const Member& member) { return member.member.id == one; });
-  return found == members.end() ? nullptr : &*found;
+  return find_where(members, [&one](const Member& member) { return member.member.id == one; });
 }
 
 const LedShard::Member* LedShard::find_at(std::string_view address) const {
-  const auto found = std::find_if(members.begin(), members.end(), [address](const Member& member) {
-    return member.member.address == address;
-  });
-  return found == members.end() ? nullptr : &*found;
+  return find_where(members, [address](const Member& member) { return member.member.address == address; });
 }
 
 // The topology says who may be a member. Without one, a node's certificate is enough.
@@ -47,7 +36,8 @@ std::optional<MemberChange> answer(const JoinMessage& join, const Topology* topo
                                    MonoTime now) {
   if (join.shard != shard.id) return std::nullopt;
   if (topology != nullptr) {
-    const Shard* listed = shard_of(*topology, shard.id);
+    // By its id: its name may have been another when the directory was made.
+    const Shard* listed = topology->find_shard(shard.id);
     if (listed == nullptr || !lists(*listed, join.address)) return std::nullopt;
   }
   const raft::ReplicaId id{join.replica};
@@ -73,7 +63,7 @@ std::optional<MemberChange> answer(const JoinMessage& join, const Topology* topo
 }
 
 MemberPlan::Todo MemberPlan::step(MonoTime now, const Topology& topology, const LedShard& shard) {
-  const Shard* listed = shard_of(topology, shard.id);
+  const Shard* listed = topology.find_shard(shard.id);
   if (listed == nullptr) return {};
   if (std::exchange(version_, topology.version) != topology.version) listed_since_ = members_since_ = now;
   // One that is listed gets the shard's keys.

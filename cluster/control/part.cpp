@@ -1,7 +1,5 @@
 #include "cluster/control/part.h"
 
-#include <algorithm>
-
 namespace ringhold::control {
 
 Part part_of(const Topology& topology, const Self& self) {
@@ -9,8 +7,7 @@ Part part_of(const Topology& topology, const Self& self) {
   if (shard == nullptr) return Part::kUnlisted;
   if (shard->is_durable() && !self.keeps_log) return Part::kNeedsLog;
   if (!self.shard.is_none() && self.shard != shard->id) {
-    const bool is_living = std::any_of(topology.shards.begin(), topology.shards.end(),
-                                       [&self](const Shard& other) { return other.id == self.shard; });
+    const bool is_living = topology.find_shard(self.shard) != nullptr;
     return shard->is_durable() || is_living ? Part::kMisplaced : Part::kReturner;
   }
   if (!self.shard.is_none()) return Part::kReplica;

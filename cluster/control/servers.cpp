@@ -9,6 +9,7 @@
 #include "cluster/control/caches.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 
 namespace ringhold::control {
 
@@ -75,8 +76,7 @@ bool is_given_up(const Servers& servers, const Shard& shard, const std::vector<S
     const ServerFacts* server = find(servers, address);
     return server != nullptr && !server->is_up && now - server->down_since >= limits::kTakeoverAfter;
   };
-  return std::none_of(next.begin(), next.end(),
-                      [&shard](const ShardSpec& spec) { return spec.name == shard.name; }) &&
+  return find_by(next, &ShardSpec::name, shard.name) == nullptr &&
          std::all_of(shard.replicas.begin(), shard.replicas.end(), is_gone);
 }
 
@@ -264,9 +264,7 @@ std::optional<StrandedShard> find_stranded(const Servers& servers, const Topolog
   for (const ShardSpec& spec : next) {
     const Shard* shard = running.find_shard(spec.name);
     if (shard == nullptr) continue;
-    const auto is_kept = [&spec](const Address& address) {
-      return std::find(spec.replicas.begin(), spec.replicas.end(), address) != spec.replicas.end();
-    };
+    const auto is_kept = [&spec](const Address& address) { return contains(spec.replicas, address); };
     // The authority refuses an address of another shard, and says why.
     const auto is_taken = [&running, shard](const Address& address) {
       const Shard* owner = running.find_shard_at(address);

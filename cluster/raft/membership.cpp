@@ -7,6 +7,7 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 #include "common/wire/codec.h"
 
 namespace ringhold::raft {
@@ -28,10 +29,7 @@ Error not_a_member(ReplicaId id) {
 struct Changer {
   std::vector<Member> members;
 
-  Member* find(ReplicaId id) {
-    const auto it = std::find_if(members.begin(), members.end(), [&](const Member& m) { return m.id == id; });
-    return it == members.end() ? nullptr : &*it;
-  }
+  Member* find(ReplicaId id) { return find_by(members, &Member::id, id); }
   Result<void> check_address(ReplicaId id, const std::string& address) const {
     for (const Member& member : members) {
       if (member.address != address || member.id == id) continue;
@@ -93,14 +91,11 @@ Membership::Membership(std::vector<Member> members) : members_(std::move(members
 }
 
 const Member* Membership::find(ReplicaId id) const {
-  const auto it = std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.id == id; });
-  return it == members_.end() ? nullptr : &*it;
+  return find_by(members_, &Member::id, id);
 }
 
 const Member* Membership::find_at(std::string_view address) const {
-  const auto it =
-      std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.address == address; });
-  return it == members_.end() ? nullptr : &*it;
+  return find_by(members_, &Member::address, address);
 }
 
 bool Membership::has_voter(ReplicaId id) const {

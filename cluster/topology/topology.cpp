@@ -7,6 +7,7 @@
 
 #include "cluster/topology/server_address.h"
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/tenants/tenants.h"
 
@@ -63,22 +64,15 @@ std::optional<Slot> Topology::first_slot(const Shard& shard) const {
 
 bool Topology::serves(const Shard& shard) const {
   const auto index = static_cast<std::uint16_t>(&shard - shards.data());
-  return first_slot(shard) || std::find(databases.begin(), databases.end(), index) != databases.end();
+  return first_slot(shard) || contains(databases, index);
 }
 
 const Shard* Topology::find_shard_at(const Address& address) const {
-  for (const Shard& shard : shards) {
-    if (std::find(shard.replicas.begin(), shard.replicas.end(), address) != shard.replicas.end()) {
-      return &shard;
-    }
-  }
-  return nullptr;
+  return find_where(shards, [&address](const Shard& shard) { return contains(shard.replicas, address); });
 }
 
 const Shard* Topology::find_shard(const Id128& id) const {
-  const auto found =
-      std::find_if(shards.begin(), shards.end(), [&id](const Shard& shard) { return shard.id == id; });
-  return found == shards.end() ? nullptr : &*found;
+  return find_by(shards, &Shard::id, id);
 }
 
 bool Topology::is_at_rest() const {

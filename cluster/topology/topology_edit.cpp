@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/topology/topology.h"
+#include "common/base/linear_search.h"
 #include "common/reactor/draw_id.h"
 #include "common/tenants/database_name.h"
 #include "common/tenants/tenants.h"
@@ -27,10 +28,6 @@ std::vector<RingShard> ring_shards(const Topology& topology) {
 bool ascending(const std::vector<ShardSpec>& specs) {
   const auto out_of_order = [](const ShardSpec& a, const ShardSpec& b) { return a.name >= b.name; };
   return std::adjacent_find(specs.begin(), specs.end(), out_of_order) == specs.end();
-}
-
-bool contains(const std::vector<Address>& list, const Address& address) {
-  return std::find(list.begin(), list.end(), address) != list.end();
 }
 
 std::vector<std::string> placed_databases(const ShardSpec& spec) {
@@ -82,10 +79,9 @@ std::map<Address, std::string_view> address_holders(const Topology& topology) {
 
 // The cache that brings keys to the shard of that name; null if there is none.
 const ShardFounder* cache_with_keys(const std::vector<ShardFounder>& founders, std::string_view name) {
-  const auto found = std::find_if(founders.begin(), founders.end(), [name](const ShardFounder& founder) {
+  return find_where(founders, [name](const ShardFounder& founder) {
     return founder.shard_name == name && founder.replica.is_none();
   });
-  return found == founders.end() ? nullptr : &*found;
 }
 
 // A server's data belongs to its shard: listing it under another name would silently lose the data.
@@ -199,7 +195,7 @@ void keep_in_place(const Topology& current, const std::set<std::string_view>& ke
   const std::vector<Shard> listed = next.shards;
   for (const Shard& shard : current.shards) {
     if (!keepers.contains(shard.name) || (!current.serves(shard) && !shard.leaves) ||
-        std::any_of(listed.begin(), listed.end(), [&shard](const Shard& one) { return one.id == shard.id; }))
+        find_by(listed, &Shard::id, shard.id) != nullptr)
       continue;
     next.shards.push_back(shard);
     next.shards.back().leaves = true;
@@ -222,10 +218,8 @@ void keep_in_place(const Topology& current, const std::set<std::string_view>& ke
 // Whether the shard can replace an authority that is being removed: it stays, and has answered before.
 bool can_succeed(const Topology& current, const Shard& shard, const ShardNews& news) {
   if (shard.leaves || current.find_shard(shard.name) == nullptr) return false;
-  if (!shard.is_durable())
-    return std::find(news.caches.begin(), news.caches.end(), shard.name) != news.caches.end();
-  return std::any_of(news.founders.begin(), news.founders.end(),
-                     [&shard](const ShardFounder& founder) { return founder.shard == shard.id; });
+  if (!shard.is_durable()) return contains(news.caches, shard.name);
+  return find_by(news.founders, &ShardFounder::shard, shard.id) != nullptr;
 }
 
 // The name of the authority after an edit, one of the shards in `next`. The present one remains even if it is
@@ -252,10 +246,8 @@ std::string choose_authority(const Topology& current, const Topology& next, cons
 std::set<std::string_view> keepers_of(const Topology& topology, const ShardNews& news) {
   std::set<std::string_view> keepers;
   for (const Shard& shard : topology.shards) {
-    const auto names_it = [&shard](const std::vector<std::string>& names) {
-      return std::find(names.begin(), names.end(), shard.name) != names.end();
-    };
-    const bool is_cache = news.keys_can_move && (names_it(news.caches) || names_it(news.absent_caches));
+    const bool is_cache =
+        news.keys_can_move && (contains(news.caches, shard.name) || contains(news.absent_caches, shard.name));
     const bool is_gone = shard.name == news.forgotten && (shard.leaves || shard.name == topology.authority);
     if (!is_gone && (shard.is_durable() ? !is_never_founded(shard, news.founders) : is_cache))
       keepers.insert(shard.name);
@@ -484,10 +476,8 @@ std::optional<Topology> settle_hand_overs(const Topology& current, const std::ve
 bool name_founders(Topology& topology, const std::vector<ShardFounder>& founders) {
   bool any = false;
   for (Shard& shard : topology.shards) {
-    const auto founder = std::find_if(founders.begin(), founders.end(), [&shard](const ShardFounder& named) {
-      return named.shard_name == shard.name;
-    });
-    if (shard.is_durable() || founder == founders.end() || founder->replica.is_none()) continue;
+    const ShardFounder* founder = find_by(founders, &ShardFounder::shard_name, shard.name);
+    if (shard.is_durable() || founder == nullptr || founder->replica.is_none()) continue;
     // A server that has kept the directory of another shard cannot found this one.
     const bool is_of_another =
         std::any_of(topology.shards.begin(), topology.shards.end(), [&](const Shard& other) {

@@ -11,6 +11,7 @@
 #include "cluster/upstream/sender.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/command/script_names.h"
 #include "common/reactor/wait_report.h"
@@ -157,9 +158,7 @@ void ShardUpstream::report_waits(WaitReport& waits) const {
 }
 
 ShardUpstream::Lane* ShardUpstream::lane_of(const PeerLink& link) {
-  const auto found = std::find_if(lanes_.begin(), lanes_.end(),
-                                  [&link](const Lane& lane) { return lane.link.get() == &link; });
-  return found == lanes_.end() ? nullptr : &*found;
+  return find_where(lanes_, [&link](const Lane& lane) { return lane.link.get() == &link; });
 }
 
 bool ShardUpstream::congested(const Lane& lane) const {

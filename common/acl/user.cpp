@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/acl/limits.h"
+#include "common/base/linear_search.h"
 #include "common/base/sha256.h"
 #include "common/base/text.h"
 #include "common/tenants/tenants.h"
@@ -117,8 +118,7 @@ Result<void> User::change_password(std::string_view rule) {
       return Error{"The password you are trying to remove from the user does not exist"};
     return {};
   }
-  if (std::find(password_hashes_.begin(), password_hashes_.end(), hash) == password_hashes_.end())
-    password_hashes_.push_back(hash);
+  if (!contains(password_hashes_, hash)) password_hashes_.push_back(hash);
   needs_no_password_ = false;
   if (password_hashes_.size() <= limits::kAclPatternsMax) return {};
   return Error{fmt::format("A user has at most {} passwords", limits::kAclPatternsMax)};

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "common/base/limits.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 
@@ -29,9 +30,7 @@ constexpr BitOperationRow kBitOperations[] = {{"and", Operation::kAnd},
                                               {"one", Operation::kOne, kLevelOfRedis74}};
 
 const BitOperationRow* bit_operation_named(std::string_view word) {
-  const auto* row = std::find_if(std::begin(kBitOperations), std::end(kBitOperations),
-                                 [word](const auto& one) { return equals_ignore_case(word, one.word); });
-  return row == std::end(kBitOperations) ? nullptr : row;
+  return find_where(kBitOperations, [word](const auto& one) { return equals_ignore_case(word, one.word); });
 }
 
 std::optional<Overflow> overflow_named(std::string_view word) {

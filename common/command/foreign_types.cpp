@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -28,8 +29,7 @@ constexpr ForeignType kForeignTypes[] = {
 
 template <typename Fits>
 const ForeignType* first_foreign_type(Fits&& fits) {
-  const ForeignType* found = std::ranges::find_if(kForeignTypes, fits);
-  return found == std::end(kForeignTypes) ? nullptr : found;
+  return find_where(kForeignTypes, fits);
 }
 
 }  // namespace

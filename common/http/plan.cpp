@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "common/base/database.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/http/byte_range.h"
 #include "common/http/etag.h"
@@ -191,9 +192,8 @@ HttpPlan plan_key(const HttpRequest& request, const HttpTarget& target) {
                                  {"PUT", "PUT", ReplyForm::kWrite},
                                  {"POST", "PUT", ReplyForm::kWrite},
                                  {"DELETE", "DELETE", ReplyForm::kDelete}};
-  const auto* method = std::find_if(std::begin(kMethods), std::end(kMethods),
-                                    [&](const Method& row) { return row.name == request.method; });
-  if (method == std::end(kMethods)) return refuse_method(request, "GET, HEAD, PUT, POST, DELETE, OPTIONS");
+  const Method* method = find_by(kMethods, &Method::name, request.method);
+  if (method == nullptr) return refuse_method(request, "GET, HEAD, PUT, POST, DELETE, OPTIONS");
   auto key = percent_decoded(target.path.substr(kKeyPrefix.size()));
   if (!key) return refuse(400, key.error().message);
   HttpPlan plan = command({"REST", method->word, std::move(*key)}, method->form);

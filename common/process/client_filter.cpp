@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
 
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -84,7 +84,7 @@ bool older_than(const ClientState& client, std::int64_t seconds, MonoTime now) {
 bool ClientFilter::matches(const ClientState& client, std::uint64_t my_id, MonoTime now) const {
   if (nobody || (listens && *listens != (client.subscriptions() > 0))) return false;
   if (skip_me && client.id == my_id) return false;
-  if (!ids.empty() && std::find(ids.begin(), ids.end(), client.id) == ids.end()) return false;
+  if (!ids.empty() && !contains(ids, client.id)) return false;
   if (address && client.address.text() != *address) return false;
   if (local_address && client.local_address.text() != *local_address) return false;
   if (user && client.user != *user) return false;

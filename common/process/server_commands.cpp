@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/process/client_filter.h"
 #include "common/process/latency_reply.h"
@@ -299,9 +300,7 @@ constexpr Entry kEntries[] = {
 };
 
 const Entry* find_entry(CommandId id) {
-  const auto* found = std::find_if(std::begin(kEntries), std::end(kEntries),
-                                   [id](const Entry& entry) { return entry.id == id; });
-  return found == std::end(kEntries) ? nullptr : found;
+  return find_by(kEntries, &Entry::id, id);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <numeric>
 
+#include "common/base/linear_search.h"
 #include "common/command/command_table.h"
 
 namespace ringhold {
@@ -45,8 +46,7 @@ bool has_room_for(std::string_view word, std::size_t counted_words) {
       "BUSY",  "BUSYGROUP",    "BUSYKEY",   "CLUSTERDOWN", "CROSSSLOT", "ERR",      "EXECABORT", "INVALIDOBJ",
       "MOVED", "NOAUTH",       "NOGROUP",   "NOPERM",      "NOPROTO",   "NOSCRIPT", "NOTBUSY",   "NOTREADY",
       "OOM",   "PRECONDITION", "UNCERTAIN", "UNKILLABLE",  "WRONGPASS", "WRONGTYPE"};
-  return counted_words < limits::kErrorWordsMax ||
-         std::find(std::begin(kOwnWords), std::end(kOwnWords), word) != std::end(kOwnWords);
+  return counted_words < limits::kErrorWordsMax || contains(kOwnWords, word);
 }
 
 // Whether the error says that the command was turned away, rather than that it went wrong.
@@ -55,8 +55,7 @@ bool is_refusal(const CommandRow& row, std::string_view error) {
                                          "MOVED", "NOPERM",      "READONLY",  "TRYAGAIN"};
   const std::string_view word = error_word(error);
   if (word == "OOM") return !is_script(row) && !runs_scripts(row);  // else it is that of one of its calls
-  return error.starts_with("EXECABORT Transaction discarded because of: ") ||
-         std::find(std::begin(kWords), std::end(kWords), word) != std::end(kWords);
+  return error.starts_with("EXECABORT Transaction discarded because of: ") || contains(kWords, word);
 }
 
 }  // namespace

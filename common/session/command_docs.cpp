@@ -3,6 +3,7 @@
 #include <iterator>
 #include <vector>
 
+#include "common/base/linear_search.h"
 #include "common/command/syntax.h"
 #include "common/session/connection_handlers.h"
 
@@ -17,10 +18,6 @@ constexpr std::string_view kIntegerNames[] = {
 };
 constexpr std::string_view kKeyNames[] = {"destination", "destkey", "key",   "key1",
                                           "key2",        "newkey",  "source"};
-
-bool contains(std::span<const std::string_view> names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 // Writes one command's "arguments". Counts keys on the way, to tell which key specification each belongs to.
 class ArgumentWriter {

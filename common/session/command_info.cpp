@@ -1,10 +1,10 @@
 // COMMAND, COMMAND COUNT, COMMAND INFO and COMMAND LIST: the command table as clients read it.
-#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "common/base/compatibility.h"
 #include "common/base/glob.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/command/command_traits.h"
 #include "common/session/connection_handlers.h"
@@ -194,7 +194,7 @@ void handle_command_list(ConnectionContext& context) {
   if (equals_ignore_case(args[3], "ACLCAT")) {
     return write_names(reply, [category = '@' + to_lower(args[4])](const CommandRow& row) {
       const Names categories = acl_categories(row);
-      return std::find(categories.begin(), categories.end(), category) != categories.end();
+      return contains(categories, category);
     });
   }
   if (!equals_ignore_case(args[3], "PATTERN")) return reply.error(kSyntaxError);

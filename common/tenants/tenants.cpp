@@ -6,6 +6,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/checksum.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -106,15 +107,11 @@ std::optional<int> Tenant::number_of(Database database) const {
 // --- queries ---
 
 const Tenant* TenantTable::find(std::string_view name) const {
-  const auto found =
-      std::find_if(tenants_.begin(), tenants_.end(), [name](const Tenant& one) { return one.name == name; });
-  return found == tenants_.end() ? nullptr : &*found;
+  return find_by(tenants_, &Tenant::name, name);
 }
 
 const Tenant* TenantTable::find(TenantId id) const {
-  const auto found =
-      std::find_if(tenants_.begin(), tenants_.end(), [id](const Tenant& one) { return one.id == id; });
-  return found == tenants_.end() ? nullptr : &*found;
+  return find_by(tenants_, &Tenant::id, id);
 }
 
 Database TenantTable::home_of(Database database) const {
