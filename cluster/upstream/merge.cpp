@@ -59,10 +59,8 @@ bool words_in_order(std::span<const GatherPart> parts, ReplyWriter& writer) {
     if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) return false;
     std::string_view rest = decoded->text;
     for (const std::uint32_t element : part.elements) {
-      const std::size_t length = std::min(rest.find(' '), rest.size());
       if (element >= words.size()) words.resize(element + 1);
-      words[element] = rest.substr(0, length);
-      rest.remove_prefix(std::min(length + 1, rest.size()));
+      words[element] = take_up_to(rest, ' ');
     }
   }
   std::string whole;

@@ -44,6 +44,8 @@ std::string escape_controls(std::string_view bytes);
 
 // The parts between the separators, with the empty ones.
 std::vector<std::string_view> split_at(std::string_view text, char separator);
+// Removes the first part and its separator from `text`, and returns the part.
+std::string_view take_up_to(std::string_view& text, char separator);
 // Removes the first line from `text`, and returns it.
 std::string_view take_line(std::string_view& text);
 

@@ -2,16 +2,11 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
+
 namespace ringhold {
 
 namespace {
-
-// The front of `text` up to `end`, which is taken away too.
-std::string_view take_until(std::string_view& text, char end) {
-  const std::string_view front = text.substr(0, text.find(end));
-  text.remove_prefix(std::min(front.size() + 1, text.size()));
-  return front;
-}
 
 // Where the second column of a line begins: behind the first two blanks that follow something. 0: there is
 // none.
@@ -52,7 +47,7 @@ std::string wrapped(std::string_view text, const Wrapping& wrapping) {
   std::string out;
   int width = wrapping.used;
   while (!text.empty()) {
-    const std::string_view word = take_until(text, ' ');
+    const std::string_view word = take_up_to(text, ' ');
     const int more = wrapping.columns_of(word);
     const int blank = out.empty() ? 0 : 1;
     if (width > wrapping.indent && width + blank + more > wrapping.columns) {
@@ -70,7 +65,7 @@ std::string wrapped(std::string_view text, const Wrapping& wrapping) {
 
 std::string wrapped_columns(std::string_view text, int columns) {
   std::string out;
-  while (!text.empty()) out += wrapped_line(take_until(text, '\n'), columns) + "\n";
+  while (!text.empty()) out += wrapped_line(take_line(text), columns) + "\n";
   return out;
 }
 

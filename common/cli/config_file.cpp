@@ -140,8 +140,7 @@ Result<std::vector<ConfigEntry>> parse_config(std::string_view bytes) {
   std::map<std::string, std::size_t> lines;
   std::string_view rest = file->text;
   for (std::size_t number = 1; !rest.empty(); ++number) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const std::string_view line = take_line(rest);
     auto entry = read_line(line);
     if (!entry) return error_at(number, "{}", entry.error().message);
     if (!*entry) continue;

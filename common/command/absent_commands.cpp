@@ -40,9 +40,7 @@ constexpr Absent kAbsent[] = {
 
 bool has_word(std::string_view words, std::string_view word) {
   while (!words.empty()) {
-    const std::size_t end = words.find(' ');
-    if (equals_ignore_case(words.substr(0, end), word)) return true;
-    words = end == std::string_view::npos ? std::string_view() : words.substr(end + 1);
+    if (equals_ignore_case(take_up_to(words, ' '), word)) return true;
   }
   return false;
 }

@@ -27,8 +27,7 @@ std::string_view without_byte_order_mark(std::string_view text) {
 // Removes the first line from `text` and returns it trimmed. Returns an empty string for a comment.
 std::string_view take_manifest_line(std::string_view& text) {
   constexpr std::string_view kSpace = " \t\r";
-  std::string_view line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  std::string_view line = take_line(text);
   line.remove_prefix(std::min(line.find_first_not_of(kSpace), line.size()));
   return line.starts_with('#') ? std::string_view() : line.substr(0, line.find_last_not_of(kSpace) + 1);
 }

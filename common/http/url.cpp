@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -52,8 +50,7 @@ Result<HttpTarget> parse_target(std::string_view target) {
   if (!parsed.path.starts_with('/')) return Error{"the request's target must begin with a '/'"};
   std::string_view query = mark == std::string_view::npos ? "" : target.substr(mark + 1);
   while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    const std::string_view pair = take_up_to(query, '&');
     if (pair.empty()) continue;
     const std::size_t equals = pair.find('=');
     auto name = percent_decoded(pair.substr(0, equals));

@@ -113,8 +113,7 @@ Result<Authenticator> Authenticator::parse(std::string_view bytes) {
   authenticator.guarded_->users = users;
   std::string_view text = file->text;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view line = take_line(text);
     const std::size_t begin = line.find_first_not_of(" \t");
     if (begin == std::string_view::npos || line[begin] == '#') continue;
 

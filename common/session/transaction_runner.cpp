@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/text.h"
 #include "common/command/lookup_error.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
@@ -139,9 +140,7 @@ std::string_view TransactionRunner::end_watch(std::string_view reply) {
   }
   std::string_view states = decoded->text;
   for (const std::string& key : keys) {
-    const std::size_t length = std::min(states.find(' '), states.size());
-    transaction_.watch(key, states.substr(0, length), client_.database);
-    states.remove_prefix(std::min(length + 1, states.size()));
+    transaction_.watch(key, take_up_to(states, ' '), client_.database);
   }
   return "+OK\r\n";
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "common/base/text.h"
 #include "common/base/text_file.h"
 
 namespace ringhold {
@@ -12,8 +13,7 @@ std::string as_plain_pem(std::string bytes) {
   if (!file) return bytes;
   std::string pem;
   for (std::string_view rest = file->text; !rest.empty();) {
-    std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    std::string_view line = take_line(rest);
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
     pem.append(line).append(1, '\n');
   }
