@@ -1,16 +1,11 @@
 #include "common/base/ids.h"
 
+#include "common/base/text.h"
+
 namespace ringhold {
 
 std::string Id128::hex() const {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  text.reserve(32);
-  for (const std::uint8_t byte : bytes) {
-    text.push_back(kDigits[byte >> 4U]);
-    text.push_back(kDigits[byte & 15U]);
-  }
-  return text;
+  return hex_of_bytes(bytes);
 }
 
 const char* role_name(Role role) {

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 
 namespace ringhold {
 
@@ -15,14 +16,7 @@ std::string sha1_hex(std::string_view bytes) {
   INVARIANT(algorithm != nullptr);
   std::array<unsigned char, 20> digest{};
   INVARIANT(EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, algorithm.get(), nullptr) == 1);
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string hex;
-  hex.reserve(digest.size() * 2);
-  for (const unsigned char byte : digest) {
-    hex += kDigits[byte >> 4U];
-    hex += kDigits[byte & 15U];
-  }
-  return hex;
+  return hex_of_bytes(digest);
 }
 
 }  // namespace ringhold

@@ -98,6 +98,28 @@ std::optional<std::uint64_t> parse_uint64(std::string_view text) {
   return parse_exact<std::uint64_t>(text);
 }
 
+bool is_all_digits(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+std::optional<std::uint8_t> parse_hex_byte(std::string_view text) {
+  std::uint8_t byte = 0;
+  const char* end = text.data() + text.size();
+  if (text.size() != 2 || std::from_chars(text.data(), end, byte, 16).ptr != end) return std::nullopt;
+  return byte;
+}
+
+std::string hex_of_bytes(std::span<const std::uint8_t> bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string hex;
+  hex.reserve(bytes.size() * 2);
+  for (const std::uint8_t byte : bytes) {
+    hex += kDigits[byte >> 4U];
+    hex += kDigits[byte & 15U];
+  }
+  return hex;
+}
+
 bool equals_ignore_case(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](char x, char y) { return lower(x) == lower(y); });

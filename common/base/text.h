@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,13 @@ namespace ringhold {
 // (but "0"), nothing after it, no overflow.
 std::optional<std::int64_t> parse_int64(std::string_view text);
 std::optional<std::uint64_t> parse_uint64(std::string_view text);
+// Whether the text consists of one or more decimal digits.
+bool is_all_digits(std::string_view text);
+
+// Parses exactly two hexadecimal digits, in either case.
+std::optional<std::uint8_t> parse_hex_byte(std::string_view text);
+// Writes two lower-case digits for each byte.
+std::string hex_of_bytes(std::span<const std::uint8_t> bytes);
 
 // ASCII only, which is enough for command names and options.
 bool equals_ignore_case(std::string_view a, std::string_view b);

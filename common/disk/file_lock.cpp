@@ -5,12 +5,12 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <string_view>
 #include <utility>
 
+#include "common/base/text.h"
 #include "common/disk/files.h"
 #include "common/loop/descriptor.h"
 
@@ -44,8 +44,7 @@ std::string read_holder(int descriptor) {
   const ssize_t got = ::pread(descriptor, bytes.data(), bytes.size(), 0);
   const std::string_view text(bytes.data(), got > 0 ? static_cast<std::size_t>(got) : 0);
   const std::string_view digits = text.substr(0, text.find('\n'));
-  const bool is_pid = !digits.empty() && digits.size() < text.size() &&
-                      std::all_of(digits.begin(), digits.end(), [](char c) { return c >= '0' && c <= '9'; });
+  const bool is_pid = is_all_digits(digits) && digits.size() < text.size();
   return is_pid ? fmt::format("pid {}", digits) : std::string();
 }
 

@@ -12,10 +12,6 @@ namespace {
 
 constexpr std::string_view kUnit = "bytes";
 
-bool is_number(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
-
 // Positions have as many digits as their sender likes: beyond every value, all are alike.
 std::uint64_t position(std::string_view digits) {
   constexpr std::uint64_t kBeyondAll = 1ULL << 62U;
@@ -39,10 +35,10 @@ std::string single_byte_range(std::string_view range) {
   if (dash == std::string_view::npos) return {};
   const std::string_view first = spec.substr(0, dash);
   const std::string_view last = spec.substr(dash + 1);
-  if (first.empty()) return is_number(last) ? fmt::format("-{}", position(last)) : "";
-  if (!is_number(first)) return {};
+  if (first.empty()) return is_all_digits(last) ? fmt::format("-{}", position(last)) : "";
+  if (!is_all_digits(first)) return {};
   if (last.empty()) return fmt::format("{}-", position(first));
-  if (!is_number(last) || position(last) < position(first)) return {};
+  if (!is_all_digits(last) || position(last) < position(first)) return {};
   return fmt::format("{}-{}", position(first), position(last));
 }
 

@@ -6,17 +6,6 @@
 
 namespace ringhold {
 
-namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-}  // namespace
-
 Result<std::string> percent_decoded(std::string_view text) {
   std::string out;
   out.reserve(text.size());
@@ -25,14 +14,13 @@ Result<std::string> percent_decoded(std::string_view text) {
       out += text[i];
       continue;
     }
-    const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-    if (high < 0 || low < 0) {
+    const auto byte = parse_hex_byte(text.substr(i + 1, 2));
+    if (!byte) {
       return Error{fmt::format(
           "'{}' is not a valid percent-encoding: write %XX with two hexadecimal digits, and %25 for '%'",
           printable(text.substr(i, 3)))};
     }
-    out += static_cast<char>(high * 16 + low);
+    out += static_cast<char>(*byte);
     i += 2;
   }
   return out;

@@ -1,10 +1,10 @@
 #include "common/http/websocket.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "common/base/json_text.h"
 #include "common/base/sha1.h"
+#include "common/base/text.h"
 
 namespace ringhold {
 
@@ -32,9 +32,7 @@ std::optional<std::string> websocket_accept(std::string_view key) {
   const std::string hex = sha1_hex(std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11");
   std::string digest;
   for (std::size_t at = 0; at < hex.size(); at += 2) {
-    unsigned byte = 0;
-    std::from_chars(hex.data() + at, hex.data() + at + 2, byte, 16);
-    digest += static_cast<char>(byte);
+    digest += static_cast<char>(*parse_hex_byte(hex.substr(at, 2)));
   }
   return base64(digest);
 }

@@ -27,21 +27,13 @@ Sha256 salted_hash(std::string_view salt, std::string_view password) {
   return hash;
 }
 
-std::optional<unsigned> hex_digit(char c) {
-  if (c >= '0' && c <= '9') return static_cast<unsigned>(c - '0');
-  if (c >= 'a' && c <= 'f') return static_cast<unsigned>(c - 'a' + 10);
-  if (c >= 'A' && c <= 'F') return static_cast<unsigned>(c - 'A' + 10);
-  return std::nullopt;
-}
-
 std::optional<Sha256> parse_hex(std::string_view hex) {
   Sha256 hash{};
   if (hex.size() != 2 * hash.size()) return std::nullopt;
   for (std::size_t i = 0; i < hash.size(); ++i) {
-    const std::optional<unsigned> high = hex_digit(hex[2 * i]);
-    const std::optional<unsigned> low = hex_digit(hex[2 * i + 1]);
-    if (!high || !low) return std::nullopt;
-    hash[i] = static_cast<unsigned char>(*high * 16 + *low);
+    const auto byte = parse_hex_byte(hex.substr(2 * i, 2));
+    if (!byte) return std::nullopt;
+    hash[i] = *byte;
   }
   return hash;
 }

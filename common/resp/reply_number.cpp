@@ -35,7 +35,7 @@ std::optional<double> parse_reply_double(std::string_view text) {
 
 bool is_big_number(std::string_view text) {
   if (!text.empty() && (text.front() == '-' || text.front() == '+')) text.remove_prefix(1);
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
+  return is_all_digits(text);
 }
 
 }  // namespace ringhold

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "common/base/text.h"
+
 namespace ringhold {
 
 namespace {
@@ -14,13 +16,6 @@ bool is_blank(char c) {
 // What ends an argument outside of quotes; fewer than what is skipped in front of one.
 bool ends_word(char c) {
   return c == ' ' || c == '\n' || c == '\r' || c == '\t';
-}
-
-std::optional<unsigned> hex_digit(char c) {
-  if (c >= '0' && c <= '9') return static_cast<unsigned>(c - '0');
-  if (c >= 'a' && c <= 'f') return static_cast<unsigned>(c - 'a' + 10);
-  if (c >= 'A' && c <= 'F') return static_cast<unsigned>(c - 'A' + 10);
-  return std::nullopt;
 }
 
 char unescape(char c) {
@@ -75,10 +70,9 @@ class Splitter {
         storage_.push_back(c);
         continue;
       }
-      const auto high = hex_digit(peek(1));
-      const auto low = hex_digit(peek(2));
-      if (peek(0) == 'x' && high && low) {
-        storage_.push_back(static_cast<char>(*high * 16 + *low));
+      const auto byte = parse_hex_byte(line_.substr(at_ + 1, 2));
+      if (peek(0) == 'x' && byte) {
+        storage_.push_back(static_cast<char>(*byte));
         at_ += 3;
       } else {
         storage_.push_back(unescape(line_[at_++]));
