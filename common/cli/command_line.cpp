@@ -26,6 +26,17 @@ namespace {
 
 constexpr const char* kEmptyValue = "the value is empty: give one, or leave the option out";
 
+// Returns a function that parses an option's text and stores the value in `target`.
+template <typename Target, typename Parse>
+auto parse_into(Target& target, Parse parse) {
+  return [&target, parse](const std::string& text) -> Result<void> {
+    auto value = parse(text);
+    if (!value) return value.error();
+    target = std::move(*value);
+    return {};
+  };
+}
+
 }  // namespace
 
 struct CommandLine::Impl {
@@ -280,22 +291,12 @@ void CommandLine::number(const std::string& name, std::uint32_t& target,
 }
 
 void CommandLine::size(const std::string& name, std::uint64_t& target, const std::string& help) {
-  option(name, text_of_size(target), help, [&target](const std::string& text) -> Result<void> {
-    const auto value = parse_size(text);
-    if (!value) return value.error();
-    target = *value;
-    return {};
-  });
+  option(name, text_of_size(target), help, parse_into(target, parse_size));
 }
 
 void CommandLine::size(const std::string& name, std::optional<std::uint64_t>& target,
                        const std::string& help) {
-  option(name, "", help, [&target](const std::string& text) -> Result<void> {
-    const auto value = parse_size(text);
-    if (!value) return value.error();
-    target = *value;
-    return {};
-  });
+  option(name, "", help, parse_into(target, parse_size));
 }
 
 void CommandLine::duration(const std::string& name, std::chrono::milliseconds& target,
@@ -310,21 +311,11 @@ void CommandLine::duration(const std::string& name, std::chrono::milliseconds& t
 }
 
 void CommandLine::address(const std::string& name, Address& target, const std::string& help) {
-  option(name, target.text(), help, [&target](const std::string& text) -> Result<void> {
-    auto value = parse_address(text);
-    if (!value) return value.error();
-    target = std::move(*value);
-    return {};
-  });
+  option(name, target.text(), help, parse_into(target, parse_address));
 }
 
 void CommandLine::address(const std::string& name, std::optional<Address>& target, const std::string& help) {
-  option(name, target ? target->text() : "", help, [&target](const std::string& text) -> Result<void> {
-    auto value = parse_address(text);
-    if (!value) return value.error();
-    target = std::move(*value);
-    return {};
-  });
+  option(name, target ? target->text() : "", help, parse_into(target, parse_address));
 }
 
 void CommandLine::shorten_help(std::string_view rare_options) {
