@@ -213,7 +213,11 @@ void ReplyRecords::record(const Stamp& stamp, std::string_view reply) {
   const SessionKind kind = kind_of(stamp.session);
   const bool is_wakeup = kind == SessionKind::kWakeup;
   if (is_wakeup) drop_oldest_wakeup_replies();
-  const bool fits = reply.size() <= reply_kept_max() && (is_wakeup || room_bytes(kind) <= room_bytes_max());
+  // The leader has promised a client that its reply is kept, and may have more memory than this replica.
+  const std::size_t room_max = kind == SessionKind::kClient
+                                   ? kDefaultMemoryLimits.reply_records_bytes_max + reply_kept_max()
+                                   : room_bytes_max();
+  const bool fits = reply.size() <= reply_kept_max() && (is_wakeup || room_bytes(kind) <= room_max);
   if (fits) ++large_replies_;
   keep(stamp, fits ? reply : std::string_view());
 }

@@ -156,6 +156,11 @@ TEST_CASE_FIXTURE(FullRecords, "reply records: other kinds of sessions do not ta
   }
 }
 
+TEST_CASE_FIXTURE(FullRecords, "reply records: a replica with less memory keeps what its leader admitted") {
+  fill(kOwnLevel, SessionKind::kClient);
+  for (std::uint64_t session = 101; session <= 140; ++session) CHECK(retry(session) == Verdict::kRepeated);
+}
+
 TEST_CASE_FIXTURE(FullRecords,
                   "reply records: the oldest replies of wake-ups give way, but are not repeated") {
   fill(kOwnLevel, SessionKind::kWakeup);
