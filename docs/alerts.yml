@@ -166,7 +166,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A restore or import has failed, or its process has stopped. Its databases may refuse clients until it ends.
+          summary: A restore or import is stuck, or an export has closed the cluster. Its databases may refuse clients until it ends.
           description: "`ringhold status --check` names it. Repeat its command to go on, or give it up with --abort."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/backups#jobs
 
