@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.22)
-project(ringhold VERSION 0.3.0 LANGUAGES CXX)
+project(ringhold VERSION 0.4.0 LANGUAGES CXX)
 
 # Within another project (FetchContent): the client library, and nothing that only Ringhold's own build needs.
 if(NOT PROJECT_IS_TOP_LEVEL)
