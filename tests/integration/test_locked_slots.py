@@ -70,7 +70,8 @@ def blocking_commands_do_not_poll(place):
 
 @case(slow=True)
 def the_longest_waiter_is_served_first():
-    with ReplicatedCluster(1, 2, *SMALL[:2], flags=SMALL) as cluster, contextlib.ExitStack() as stack:
+    # The PINGs show that the BRPOP has left for the shard only if one thread serves all three clients.
+    with ReplicatedCluster(1, 2, *SMALL[:2], "--threads", "1", flags=SMALL) as cluster, contextlib.ExitStack() as stack:
         first, hasty, later = (stack.enter_context(cluster.proxy.connect()) for _ in range(3))
         with locked_key(cluster) as (_, key):
             first.send(encode("PING") + encode("BRPOP", key, 10))
