@@ -59,12 +59,16 @@ def a_new_connection_has_several_transactions_in_flight():
     with ReplicatedCluster(1, 2, "--deadline", "500ms") as cluster, cluster.proxy.connect() as client:
         _, down = keys_at_a_and_b(cluster, 7)
         cluster["b1"].pause()
+        commands = [command for key in down for command in (("MULTI",), ("INCR", key), ("EXEC",))]
+        client.send(b"".join(encode(*command) for command in commands))
+        # The clock starts at the first failure, which is 2 s late if the server has just reported that it is busy with starting.
+        replies = [client.reply() for _ in commands[:3]]
         started = time.monotonic()
-        replies = exchange(client, [command for key in down for command in (("MULTI",), ("INCR", key), ("EXEC",))])
+        replies += [client.reply() for _ in commands[3:]]
         seconds = time.monotonic() - started
         cluster["b1"].resume()
         assert all(isinstance(reply, ReplyError) for reply in replies[2::3]), replies
-        expect_limit(seconds < 0.95, f"seven transactions took {seconds:.2f} s to time out")
+        expect_limit(seconds < 0.45, f"the last transaction timed out {seconds:.2f} s after the first")
 
 
 @case()
