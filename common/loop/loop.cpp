@@ -41,6 +41,7 @@ Loop::~Loop() {
   // A task may own a stream, which closes its handles, which is work for the last run below.
   drop_tasks();
   flush_hook_ = nullptr;
+  long_turn_hook_ = nullptr;
   close_handles();
   // Requests to the disk are waited for, also if somebody has said stop() to a loop that was not running.
   while (uv_run(&uv_, UV_RUN_DEFAULT) != 0) {
@@ -87,7 +88,14 @@ void Loop::end_turn() {
   flush();
   if (std::exchange(stale_, true)) return;
   turn_began_.store(0, std::memory_order_relaxed);
-  if (const auto took = now() - turn_time_; took >= limits::kBusyAfter) busy_time_ += took;
+  const auto took = now() - turn_time_;
+  if (took < limits::kBusyAfter) return;
+  busy_time_ += took;
+  if (!long_turn_hook_) return;
+  // The hook begins the next turn, so the loop must not wait before it has ended that turn.
+  const CallbackScope scope(*this);
+  long_turn_hook_();
+  want_turn();
 }
 
 std::optional<MonoTime> Loop::turn_began() const {

@@ -55,6 +55,7 @@ class Loop final : public Clock, public Scheduler {
   std::unique_ptr<Timer> make_timer(std::function<void()> on_fire) override;
   void defer(std::function<void()> task) override { deferred_.push_back(std::move(task)); }
   void at_turn_end(std::function<void()> task) override { at_turn_end_.push_back(std::move(task)); }
+  void set_long_turn_hook(std::function<void()> hook) override { long_turn_hook_ = std::move(hook); }
   void post(std::function<void()> task) override;
 
   // For the parts of common/net.
@@ -103,6 +104,7 @@ class Loop final : public Clock, public Scheduler {
   std::vector<std::function<void()>> at_turn_end_;
   std::vector<std::shared_ptr<void>> to_destroy_;
   std::function<void()> flush_hook_;
+  std::function<void()> long_turn_hook_;
 
   std::mutex posted_mutex_;
   std::vector<std::function<void()>> posted_;

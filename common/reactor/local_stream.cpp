@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/reactor/beat.h"
-
 namespace ringhold {
 
 namespace {
@@ -28,7 +26,6 @@ void LocalStreamHub::remove(LocalStream& stream) {
   std::erase(streams_to_deliver_, &stream);
   std::ranges::replace(streams_in_round_, &stream, static_cast<LocalStream*>(nullptr));
   std::erase(busy_signal_streams_, &stream);
-  if (busy_signal_streams_.empty()) busy_timer_.reset();
 }
 
 void LocalStreamHub::schedule_delivery_round() {
@@ -59,21 +56,18 @@ void LocalStreamHub::run_delivery_round() {
 }
 
 // Registers a stream that tells its peer when the server is alive but busy. The peer runs on the same event
-// loop and cannot receive anything while the loop is busy, so the signal is sent afterwards. A timer sends
-// it, because that timer fires before any timeouts that expired later.
+// loop and cannot receive anything while the loop is busy, so the signal is sent afterwards, before any of
+// the peer's timers can judge the silence.
 void LocalStreamHub::add_busy_signal_stream(LocalStream& stream) {
   if (std::ranges::find(busy_signal_streams_, &stream) == busy_signal_streams_.end())
     busy_signal_streams_.push_back(&stream);
-  if (busy_timer_ != nullptr) return;
-  busy_time_ = clock_.busy_time();
-  busy_timer_ = scheduler_.make_timer([this] { send_busy_signals(); });
-  busy_timer_->start(until_beat(clock_.turn_time(), limits::kHousekeepingInterval));
+  if (busy_signal_streams_.size() > 1) return;
+  scheduler_.set_long_turn_hook([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->send_busy_signals();
+  });
 }
 
 void LocalStreamHub::send_busy_signals() {
-  const auto self = shared_from_this();
-  busy_timer_->start(until_beat(clock_.turn_time(), limits::kHousekeepingInterval));
-  if (std::exchange(busy_time_, clock_.busy_time()) == clock_.busy_time()) return;
   // Iterate over a copy, because a handler may destroy streams.
   for (LocalStream* stream : std::vector(busy_signal_streams_)) {
     if (std::ranges::find(busy_signal_streams_, stream) == busy_signal_streams_.end()) continue;

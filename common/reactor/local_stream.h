@@ -57,8 +57,6 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
   std::size_t bytes_in_turn_ = 0;
 
   std::vector<LocalStream*> busy_signal_streams_;
-  std::unique_ptr<Timer> busy_timer_;
-  std::chrono::microseconds busy_time_{0};  // The loop's Clock::busy_time() when busy_timer_ last fired.
 };
 
 class LocalStream final : public Stream {

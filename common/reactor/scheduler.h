@@ -33,6 +33,9 @@ class Scheduler {
   // Runs `task` when all input of this turn has been handled, and before streams are flushed, so that input
   // of many connections can be processed together. Loop thread only.
   virtual void at_turn_end(std::function<void()> task) = 0;
+  // Runs `hook` after each turn that took limits::kBusyAfter or longer, before any timer fires. It replaces
+  // the previous hook. Loop thread only.
+  virtual void set_long_turn_hook(std::function<void()> hook) = 0;
   // Runs `task` on this loop in a later turn. Can be called from any thread, unlike all others.
   virtual void post(std::function<void()> task) = 0;
 };

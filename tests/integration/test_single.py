@@ -207,6 +207,10 @@ def a_long_turn_does_not_fail_the_commands_behind_it(kind):
         client.sadd("{k}members", *range(5000))
         unions, took = 10, 0.0
         while took < 1:
+            # The proxy's timer for the deadline of this read becomes due just after the long turn has begun.
+            time.sleep(0.32)
+            client.get("{k}none")
+            time.sleep(0.27)
             began = time.monotonic()
             with client.pipeline(transaction=False) as pipe:
                 for command in (("MULTI",), *[("ZUNIONSTORE", "{k}scores", 1, "{k}members")] * unions, ("EXEC",), ("GET", "{k}none"), ("SET", "{k}next", 1)):

@@ -153,7 +153,10 @@ void SimLoop::compute(MonoTime began, std::chrono::microseconds left) {
     if (process_.paused()) return compute(began, left);
     const auto took = process_.local_time(sim_.now()) - process_.local_time(began);
     if (left == step) {
-      if (took >= limits::kBusyAfter) busy_time_ += took;
+      if (took >= limits::kBusyAfter) {
+        busy_time_ += took;
+        if (long_turn_hook_) run_turn(long_turn_hook_);
+      }
       send_output();
       return process_.end_computing();
     }

@@ -78,6 +78,7 @@ class SimLoop final : public Clock, public Scheduler {
   void defer(std::function<void()> task) override;
   // In a turn of its own, a little later: what arrives meanwhile counts as of the same turn.
   void at_turn_end(std::function<void()> task) override { post(std::move(task)); }
+  void set_long_turn_hook(std::function<void()> hook) override { long_turn_hook_ = std::move(hook); }
   void post(std::function<void()> task) override;
 
   std::size_t live_streams = 0;  // kept by SimStream
@@ -115,6 +116,7 @@ class SimLoop final : public Clock, public Scheduler {
   std::vector<SimStream*> to_flush_;
   std::vector<SimStream*> signalling_;
   std::chrono::microseconds busy_time_{0};
+  std::function<void()> long_turn_hook_;
 };
 
 }  // namespace ringhold::sim

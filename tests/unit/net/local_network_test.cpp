@@ -120,8 +120,8 @@ TEST_CASE("local network: the busy signal comes before a deadline that has passe
   const auto deadline = link.test.world.scheduler.make_timer([&] { at_deadline = link.client.received; });
   link.test.world.scheduler.post([&] {
     CHECK(link.client.received.empty());
-    deadline->start(2 * limits::kHousekeepingInterval);
-    std::this_thread::sleep_for(3 * limits::kHousekeepingInterval);
+    deadline->start(milliseconds(0));
+    std::this_thread::sleep_for(limits::kBusyAfter + milliseconds(5));
   });
   REQUIRE(link.test.run_until([&] { return at_deadline.has_value(); }));
   CHECK(at_deadline == "busy");

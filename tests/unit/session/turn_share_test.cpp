@@ -30,6 +30,7 @@ class TurnScheduler final : public Scheduler {
   std::unique_ptr<Timer> make_timer(std::function<void()> /*on_fire*/) override { return nullptr; }
   void defer(std::function<void()> task) override { task(); }
   void at_turn_end(std::function<void()> task) override { post(std::move(task)); }
+  void set_long_turn_hook(std::function<void()> /*hook*/) override {}
   void post(std::function<void()> task) override { posted_.push_back(std::move(task)); }
   void run_posted() {
     for (const auto& task : std::exchange(posted_, {})) task();

@@ -40,6 +40,7 @@ class FakeScheduler final : public Scheduler {
   std::unique_ptr<Timer> make_timer(std::function<void()> on_fire) override;
   void defer(std::function<void()> task) override { task(); }
   void at_turn_end(std::function<void()> task) override { task(); }
+  void set_long_turn_hook(std::function<void()> /*hook*/) override {}
   void post(std::function<void()> task) override { task(); }
 
   // Lets time pass; timers fire in order on the way.
