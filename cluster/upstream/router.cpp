@@ -65,8 +65,7 @@ void Router::invalidate_moved_keys() {
   if (before == nullptr || broken("fence-silent")) return;
   tracked_keys_.invalidate_slots([&before, &now = *tracked_by_](Slot slot) {
     return !before->has_owner(slot) || !now.has_owner(slot) ||
-           before->owner(slot).name != now.owner(slot).name ||
-           before->owner(slot).replicas.front() != now.owner(slot).replicas.front();
+           pool_key(before->owner(slot)) != pool_key(now.owner(slot));
   });
 }
 
@@ -92,7 +91,7 @@ void Router::sync_upstreams() {
   const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
   for (const Shard& shard : topology()->shards) {
-    const auto key = std::pair(shard.name, shard.replicas.front());
+    const auto key = pool_key(shard);
     std::unique_ptr<ShardUpstream> upstream;
     if (const auto had = upstreams_.find(key); had != upstreams_.end()) {
       upstream = std::move(had->second);
@@ -134,7 +133,7 @@ const std::string& Router::shard_of(const Stamps& stamps) const {
 ShardUpstream& Router::upstream_at(std::size_t index) {
   if (by_index_[index] == nullptr) {
     const Shard& shard = topology()->shards[index];
-    auto& upstream = upstreams_[std::pair(shard.name, shard.replicas.front())];
+    auto& upstream = upstreams_[pool_key(shard)];
     upstream = make_upstream(shard);
     by_index_[index] = upstream.get();
   }
@@ -166,7 +165,7 @@ void UpstreamReport::add(const UpstreamReport& other) {
 
 UpstreamReport Router::report() const {
   UpstreamReport report{figures_, {}};
-  for (const auto& [key, upstream] : upstreams_) report.shards[key.first].add(upstream->figures());
+  for (const auto& [key, upstream] : upstreams_) report.shards[upstream->shard()].add(upstream->figures());
   for (auto& [shard, figures] : report.shards) {
     if (const auto past = past_latencies_.find(shard); past != past_latencies_.end()) {
       figures.latency.add(past->second);

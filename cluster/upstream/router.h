@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "cluster/peer/topology_holder.h"
@@ -116,6 +117,11 @@ class Router final : public ShardUpstreamHandler {
   std::uint64_t random_session() { return world_.rng.next() | 1U; }
 
  private:
+  // A shard gets a new pool if its first address or its id changes. A pool ignores the leaders of shards with
+  // another id, and a shard that is added with its old directories takes its former id back.
+  using PoolKey = std::tuple<std::string, Address, Id128>;
+  static PoolKey pool_key(const Shard& shard) { return {shard.name, shard.replicas.front(), shard.id}; }
+
   void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) override;
   void on_run_replied(UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override;
@@ -178,8 +184,7 @@ class Router final : public ShardUpstreamHandler {
   RouterOptions options_;
   TopologyHolder& topology_;
   TopologyPtr alone_;  // see go_alone(); has no version, and is not shown to others
-  // By shard name and address: a shard that moved to another address gets new links.
-  std::map<std::pair<std::string, Address>, std::unique_ptr<ShardUpstream>> upstreams_;
+  std::map<PoolKey, std::unique_ptr<ShardUpstream>> upstreams_;
   // In the order of the topology's shards; null: not connected yet (lazy).
   std::vector<ShardUpstream*> by_index_;
   // Latencies of links to earlier addresses of present shards.

@@ -262,6 +262,32 @@ TEST_CASE("regression: a leader is found at its listed address after an old one 
   CHECK(w.shard().commands.size() == 1);
 }
 
+// The next topology gives the shard this id. Its first replica is down.
+void change_shard_id(RouterWorld& w, const Id128& id) {
+  auto next = std::make_shared<Topology>(*w.topology.current());
+  ++next->version.epoch.value;
+  next->shards.front().id = id;
+  next->shards.front().replicas = {Address{"10.0.1.1", 9000}, w.address};
+  w.topology.offer(TopologyPtr(next));
+  w.on_router([&] { w.router->on_topology_changed(); });
+  w.pass(seconds(3));
+}
+
+TEST_CASE("regression: a leader is found although it was announced before its shard's id was known") {
+  const Id128 drawn{{1}};
+  const Id128 former{{2}};
+  RouterWorld w(seconds(2), /*shard_is_up=*/false);
+  w.leadership = {3, w.address.text(), former};
+  w.advertised = w.address.text();
+  w.start_shard();
+  change_shard_id(w, drawn);
+  change_shard_id(w, former);
+  const auto client = w.new_client();
+  w.submit(*client, {"GET", "k"}, 1);
+  w.pass(milliseconds(5));
+  CHECK(std::ranges::any_of(w.peers, [](const auto& peer) { return peer->commands.size() == 1; }));
+}
+
 // A shard's only replica stops leading, and leads again. It refuses what it had not read yet.
 void check_order_over_terms(bool refuses_before_it_leads) {
   CAPTURE(refuses_before_it_leads);

@@ -69,6 +69,7 @@ class ScriptedPeer final : public StreamHandler {
   std::vector<Command> commands;
   std::size_t command_frames = 0;
   ReleaseLevel level = kOwnLevel;
+  std::string advertised;
   bool answers_pings = true;  // false while a test writes a frame in pieces
   bool is_busy = false;       // with a script, as its pongs say
   bool closed = false;
@@ -78,7 +79,7 @@ class ScriptedPeer final : public StreamHandler {
     const auto type = static_cast<PeerMessage>(frame.type);
     if (type == PeerMessage::kHello) {
       write_message(stream->output(), WelcomeMessage{"a", topology_.cluster, topology_.version,
-                                                     loop_.wall_ms(), leadership_, level});
+                                                     loop_.wall_ms(), leadership_, level, advertised});
     } else if (type == PeerMessage::kPing && answers_pings) {
       PongMessage pong{topology_.version, loop_.wall_ms(), 0, 0, 0};
       pong.is_busy = is_busy;
@@ -162,6 +163,7 @@ struct RouterWorld : AcceptHandler {
     peers.push_back(
         std::make_unique<ScriptedPeer>(shard_loop, std::move(stream), *topology.current(), leadership));
     peers.back()->level = level;
+    peers.back()->advertised = advertised;
   }
 
   void on_router(const std::function<void()>& code) { sim.run_on(proxy_loop, code); }
@@ -193,6 +195,7 @@ struct RouterWorld : AcceptHandler {
   TopologyHolder topology;
   LeaderMessage leadership;        // what the shard says in its next Welcome; a cache says nothing
   ReleaseLevel level = kOwnLevel;  // likewise
+  std::string advertised;          // likewise; older releases do not send their IP address
   std::unique_ptr<Listener> listener;
   std::vector<std::unique_ptr<ScriptedPeer>> peers;  // connections to the shard, the newest last
   Replies replies{sim};
