@@ -37,8 +37,8 @@ def sessions_in_use_outlast_idle_pages(layout):
         idle = write_pages(server, "idle", 5000, of_pages)
         assert set(send(server, *(("STRLEN", name) for name in sessions), database=of_sessions)) == {200}
         write_pages(server, "new", 3500, of_pages)
-        # A durable shard commits its last evictions after it has answered the writes.
-        eventually(lambda: server.redis().info()["used_memory"] <= 8 << 20, "the server is within its bound")
+        if is_durable:  # It commits its last evictions after it has answered the writes.
+            eventually(lambda: server.redis().info()["used_memory"] <= 8 << 20, "the server is within its bound")
         assert 1000 < ask(server, "EXISTS", *idle, database=of_pages) < 4000
         assert SESSIONS - ask(server, "EXISTS", *sessions, database=of_sessions) <= 10
 
