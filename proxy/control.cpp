@@ -37,10 +37,7 @@ Control::Control(World world, ControlOptions options)
               .events = events_.get(),
               .shows_warning = true}),
       reconciler_(world_.rng, file_.basis()),
-      edits_(world_, file_, reconciler_, topology_,
-             [this](const ServersFile& file) {
-               take(control::FileRead{file, control::Origin::kGiven});
-             }),
+      edits_(world_, file_, reconciler_, topology_, [this](const control::Event& event) { take(event); }),
       spread_timer_(world_.scheduler.make_timer([this] { spread_leaders(); })),
       update_timer_(world_.scheduler.make_timer([this] { update_file(); })),
       tick_timer_(world_.scheduler.make_timer([this] { take(control::Tick{}); })),

@@ -31,12 +31,13 @@ std::string why_outdated(const Topology& running, const ServersFile& copy) {
 }  // namespace
 
 FileEdits::FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
-                     const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved)
+                     const TopologyHolder& topology,
+                     std::function<void(const control::Event&)> tell_reconciler)
     : world_(world),
       file_(file),
       reconciler_(reconciler),
       topology_(topology),
-      apply_unsaved_(std::move(apply_unsaved)),
+      tell_reconciler_(std::move(tell_reconciler)),
       poll_timer_(world.scheduler.make_timer([this] { advance_first_edit(); })) {}
 
 void FileEdits::add(ClusterChange change, Done done) {
@@ -101,7 +102,7 @@ void FileEdits::begin_apply(Edit& edit) {
     // A file with a revision is applied even if it cannot be saved. The revision keeps the older file, and
     // any older copy that arrives later, from undoing the edit.
     if (!saved && !edit.wanted.revision) return finish(saved.error());
-    if (!saved) apply_unsaved_(edit.wanted);
+    if (!saved) tell_reconciler_(control::FileRead{edit.wanted, control::Origin::kGiven});
     edit.has_written = saved.ok();
     submit_to_reconciler(edit);
   });
@@ -150,6 +151,7 @@ void FileEdits::finish_with_ok() {
 void FileEdits::renew_epoch(const std::function<void()>& done) {
   const std::optional<ServersFile> file = reconciler_.file_with_new_epoch();
   if (!file) return done();
+  tell_reconciler_(control::EpochRenewing{*file});
   file_.save(format_servers_file(*file), control::Origin::kRenewed,
              [done](const Result<void>& /*saved*/) { done(); });
 }

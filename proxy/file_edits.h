@@ -28,10 +28,9 @@ namespace ringhold {
 class FileEdits {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
-  // The referenced objects must outlive this object. `apply_unsaved` passes content directly to the
-  // reconciler if it could not be saved to the file.
+  // The referenced objects must outlive this object. `tell_reconciler` passes an event to the reconciler.
   FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
-            const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved);
+            const TopologyHolder& topology, std::function<void(const control::Event&)> tell_reconciler);
 
   // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
   // topology is known.
@@ -76,7 +75,7 @@ class FileEdits {
   ServersFileKeeper& file_;
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
-  std::function<void(const ServersFile&)> apply_unsaved_;
+  std::function<void(const control::Event&)> tell_reconciler_;
   std::deque<Edit> edits_;  // The first edit is the one in progress.
   // The value of ServersFileKeeper::reports() when a command was answered with PENDING. That command's edit
   // still needs renew_epoch() once it is applied.

@@ -22,7 +22,6 @@ void Reconciler::on(const FileRead& event) {
       return on(FileRead{event.file});
     // This is no edit, so it cannot conflict with one that another proxy has made meanwhile.
     file_->file = event.file;
-    basis_.on_new_epoch(event.file);
     out_.file_status_changed = true;
     return;
   }
@@ -39,6 +38,11 @@ void Reconciler::on(const FileRead& event) {
   pending_.reset();
   list_servers();
   pursue();
+}
+
+void Reconciler::on(const EpochRenewing& event) {
+  basis_.on_new_epoch(event.file);
+  out_.file_status_changed = true;
 }
 
 void Reconciler::on(const FileBroken& event) {

@@ -45,6 +45,11 @@ struct FileRead {
   ServersFile file;
   Origin origin = Origin::kSaved;
 };
+// The proxy is about to save `file`, the result of file_with_new_epoch(). The reconciler must know this before
+// the write, because an editor may save an outdated copy before the proxy reads the file again.
+struct EpochRenewing {
+  ServersFile file;
+};
 struct FileBroken {
   std::string why;
 };
@@ -66,7 +71,8 @@ struct ChangeAsked {
   std::string forgotten;
 };
 struct Tick {};
-using Event = std::variant<FileRead, FileBroken, TopologyTaken, ServerSaid, EditAnswered, ChangeAsked, Tick>;
+using Event = std::variant<FileRead, EpochRenewing, FileBroken, TopologyTaken, ServerSaid, EditAnswered,
+                           ChangeAsked, Tick>;
 
 // --- what to do ---
 
@@ -153,6 +159,7 @@ class Reconciler {
   };
 
   void on(const FileRead& event);
+  void on(const EpochRenewing& event);
   void on(const FileBroken& event);
   void on(const TopologyTaken& event);
   void on(const ServerSaid& event);

@@ -21,7 +21,14 @@ def weights(cluster):
 
 
 def refusal(cluster):
-    return eventually(lambda: cluster.status()["pending"]["error"], "the edit is refused", 10, 0.1)
+    """Waits until the last edit is refused. If the cluster applies the edit instead, that is a wrong result, and no missed limit."""
+
+    def error():
+        pending = cluster.status()["pending"]
+        assert pending, "no edit is pending or refused"
+        return pending["error"]
+
+    return eventually(error, "the edit is refused", 10, 0.1)
 
 
 def is_pending(done):
