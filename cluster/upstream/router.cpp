@@ -91,7 +91,7 @@ void Router::sync_upstreams() {
   const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
   for (const Shard& shard : topology()->shards) {
-    const auto key = pool_key(shard);
+    const PoolKey key = pool_key(shard);
     std::unique_ptr<ShardUpstream> upstream;
     if (const auto had = upstreams_.find(key); had != upstreams_.end()) {
       upstream = std::move(had->second);

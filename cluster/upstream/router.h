@@ -120,7 +120,8 @@ class Router final : public ShardUpstreamHandler {
   // A shard gets a new pool if its first address or its id changes. A pool ignores the leaders of shards with
   // another id, and a shard that is added with its old directories takes its former id back.
   using PoolKey = std::tuple<std::string, Address, Id128>;
-  static PoolKey pool_key(const Shard& shard) { return {shard.name, shard.replicas.front(), shard.id}; }
+  // Returns references into `shard`, so that comparing two keys copies nothing.
+  static auto pool_key(const Shard& shard) { return std::tie(shard.name, shard.replicas.front(), shard.id); }
 
   void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) override;
   void on_run_replied(UpstreamRequest& request, std::size_t first,
