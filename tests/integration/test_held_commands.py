@@ -61,13 +61,15 @@ def a_new_connection_has_several_transactions_in_flight():
         cluster["b1"].pause()
         commands = [command for key in down for command in (("MULTI",), ("INCR", key), ("EXEC",))]
         client.send(b"".join(encode(*command) for command in commands))
-        # The clock starts at the first failure, which is 2 s late if the server has just reported that it is busy with starting.
+        sent = time.monotonic()
         replies = [client.reply() for _ in commands[:3]]
-        started = time.monotonic()
+        first_failure = time.monotonic()
         replies += [client.reply() for _ in commands[3:]]
-        seconds = time.monotonic() - started
+        seconds = time.monotonic() - first_failure
         cluster["b1"].resume()
         assert all(isinstance(reply, ReplyError) for reply in replies[2::3]), replies
+        # The deadline is 2 s longer if the server has just reported that it is busy with starting.
+        expect_limit(first_failure - sent < 2.95, f"the first transaction timed out after {first_failure - sent:.2f} s")
         expect_limit(seconds < 0.45, f"the last transaction timed out {seconds:.2f} s after the first")
 
 

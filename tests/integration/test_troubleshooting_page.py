@@ -44,7 +44,7 @@ def follow(reader, steps):
             assert time.monotonic() < deadline, "\n".join([f"$ {command}", *printed, "but the page shows:", *shown])
             time.sleep(0.2)
         if command == "cluster/start":
-            eventually(lambda: "has no leader" not in "".join(reader.type("ringhold status --check || true")), "a leader is elected", 20, 0.2)
+            eventually(lambda: says(reader, "ringhold DBSIZE", "(integer)"), "a leader is elected", 20, 0.2)
 
 
 def says(reader, command, words):
