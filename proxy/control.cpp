@@ -73,6 +73,7 @@ Result<void> Control::start() {
 // --- what happens ---
 
 void Control::on_file(const Result<ServersFile>& file, control::Origin origin) {
+  edits_.on_file_changed();
   if (file) {
     log::info("{} has changed: {} shards", options_.servers_file, file->servers.size());
     return take(control::FileRead{*file, origin});

@@ -47,6 +47,11 @@ void FileEdits::add(ClusterChange change, Done done) {
   if (edits_.size() == 1) advance_first_edit();
 }
 
+void FileEdits::on_file_changed() {
+  if (std::optional<ServersFile> file = std::exchange(renewed_file_, std::nullopt))
+    tell_reconciler_(control::EpochRenewed{std::move(*file)});
+}
+
 void FileEdits::on_file_status() {
   if (file_reports_at_pending_reply_ && !poll_timer_->active()) poll_timer_->start(kEditPollInterval);
 }
@@ -149,11 +154,16 @@ void FileEdits::finish_with_ok() {
 }
 
 void FileEdits::renew_epoch(const std::function<void()>& done) {
-  const std::optional<ServersFile> file = reconciler_.file_with_new_epoch();
-  if (!file) return done();
-  tell_reconciler_(control::EpochRenewing{*file});
-  file_.save(format_servers_file(*file), control::Origin::kRenewed,
-             [done](const Result<void>& /*saved*/) { done(); });
+  renewed_file_ = reconciler_.file_with_new_epoch();
+  if (!renewed_file_) return done();
+  const auto on_saved = [this, done](const Result<void>& saved) {
+    // If the save has failed because an editor has replaced the file, the new epoch still counts, and this
+    // read records it. If the file is unchanged, its old epoch remains valid.
+    if (!saved) file_.read_if_new();
+    renewed_file_.reset();
+    done();
+  };
+  file_.save(format_servers_file(*renewed_file_), control::Origin::kRenewed, on_saved);
 }
 
 // Fails the current edit, and restores the file so that it does not keep the refused edit.

@@ -35,6 +35,8 @@ class FileEdits {
   // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
   // topology is known.
   void add(ClusterChange change, Done done);
+  // Called with each new content of the file, before the reconciler gets that content.
+  void on_file_changed();
   // Called when the reconciler may have applied or refused the content of the file.
   void on_file_status();
 
@@ -77,6 +79,8 @@ class FileEdits {
   const TopologyHolder& topology_;
   std::function<void(const control::Event&)> tell_reconciler_;
   std::deque<Edit> edits_;  // The first edit is the one in progress.
+  // The content that renew_epoch() is saving, until the file changes or the save ends.
+  std::optional<ServersFile> renewed_file_;
   // The value of ServersFileKeeper::reports() when a command was answered with PENDING. That command's edit
   // still needs renew_epoch() once it is applied.
   std::optional<std::uint64_t> file_reports_at_pending_reply_;

@@ -40,8 +40,8 @@ class FileBasis {
   // content of the file. `is_by_command` is true if the proxy wrote the file, in which case an editor may
   // still have the earlier content open.
   void on_saved(const ServersFile& file, bool has_request, bool is_by_command);
-  // Called before the proxy raises the epoch of a file that a command has edited. From then on, files with an
-  // earlier epoch count as lacking that edit.
+  // Called when the proxy has raised the epoch of a file that a command has edited. Files with an earlier
+  // epoch lack that edit.
   void on_new_epoch(const ServersFile& file);
   // Records that the author of `file` has seen the running topology. A file that is based on an earlier list
   // of shards still counts as outdated, because it may be open in another editor.

@@ -40,7 +40,7 @@ void Reconciler::on(const FileRead& event) {
   pursue();
 }
 
-void Reconciler::on(const EpochRenewing& event) {
+void Reconciler::on(const EpochRenewed& event) {
   basis_.on_new_epoch(event.file);
   out_.file_status_changed = true;
 }

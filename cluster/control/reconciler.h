@@ -45,9 +45,9 @@ struct FileRead {
   ServersFile file;
   Origin origin = Origin::kSaved;
 };
-// The proxy is about to save `file`, the result of file_with_new_epoch(). The reconciler must know this before
-// the write, because an editor may save an outdated copy before the proxy reads the file again.
-struct EpochRenewing {
+// servers.json has changed while the proxy was saving `file`, the result of file_with_new_epoch(). The next
+// event reports the new content, which is either `file` or what an editor has saved in the meantime.
+struct EpochRenewed {
   ServersFile file;
 };
 struct FileBroken {
@@ -71,7 +71,7 @@ struct ChangeAsked {
   std::string forgotten;
 };
 struct Tick {};
-using Event = std::variant<FileRead, EpochRenewing, FileBroken, TopologyTaken, ServerSaid, EditAnswered,
+using Event = std::variant<FileRead, EpochRenewed, FileBroken, TopologyTaken, ServerSaid, EditAnswered,
                            ChangeAsked, Tick>;
 
 // --- what to do ---
@@ -159,7 +159,7 @@ class Reconciler {
   };
 
   void on(const FileRead& event);
-  void on(const EpochRenewing& event);
+  void on(const EpochRenewed& event);
   void on(const FileBroken& event);
   void on(const TopologyTaken& event);
   void on(const ServerSaid& event);

@@ -33,42 +33,73 @@ bool has_later_epoch(SimFiles& files, const std::string& path, std::uint64_t epo
   return file && file->epoch > epoch;
 }
 
-TEST_CASE("regression: an editor that saves while the proxy renews the epoch does not undo CLUSTER ADD") {
-  ClusterWorld w(Plan{.servers = 2, .spares = 0}, ClusterWorld::NothingRuns{});
-  const ShardSpec added = w.listed.back();
-  w.unlist(1);
-  w.save();
-  for (SimServer& server : w.cluster.servers()) w.cluster.start(server);
-  REQUIRE(w.cluster.start(w.cluster.proxies().front()));
-  REQUIRE(w.agrees_within(seconds(2)));
-  ServersFile opened{w.listed, w.topology()->version.epoch.value};
+// A cluster of one shard, whose proxy has just been sent CLUSTER ADD for a second shard.
+struct AddingWorld : ClusterWorld {
+  AddingWorld() : ClusterWorld(Plan{.servers = 2, .spares = 0}, NothingRuns{}) {
+    const ShardSpec added = listed.back();
+    unlist(1);
+    save();
+    for (SimServer& one : cluster.servers()) cluster.start(one);
+    REQUIRE(cluster.start(cluster.proxies().front()));
+    REQUIRE(agrees_within(seconds(2)));
+    file_before = {listed, topology()->version.epoch.value};
+    admin = &connect(Role::kAdmin);
+    send(*admin, {"CLUSTER", "ADD", added.name, added.replicas.front().text()});
+    listed.push_back(added);
+  }
 
-  RespClient& admin = w.connect(Role::kAdmin);
-  w.send(admin, {"CLUSTER", "ADD", added.name, added.replicas.front().text()});
-  SimFiles& files = w.proxy().files();
+  // Runs until the shard is added, and the proxy has created the empty file that will get the new epoch.
+  void run_until_renewal_begins() {
+    const auto has_begun = [this] {
+      return topology()->shards.size() == 2 && proxy().files().exists(temporary_path);
+    };
+    REQUIRE(sim.run_until(has_begun, seconds(2)));
+  }
+  void run_until_new_epoch_is_in(const std::string& path) {
+    const auto is_written = [&] { return has_later_epoch(proxy().files(), path, *file_before.epoch); };
+    REQUIRE(sim.run_until(is_written, seconds(2)));
+  }
+
   const std::string temporary_path = std::string(kServersFile) + ".new";
-  const auto wait_for_epoch_in = [&](const std::string& path) {
-    REQUIRE(w.sim.run_until([&] { return has_later_epoch(files, path, *opened.epoch); }, seconds(2)));
-  };
+  ServersFile file_before;
+  RespClient* admin = nullptr;
+};
+
+TEST_CASE("regression: an editor that saves while the proxy renews the epoch does not undo CLUSTER ADD") {
+  AddingWorld w;
   SUBCASE("before the proxy has replaced the file") {
-    REQUIRE(w.sim.run_until([&] { return w.topology()->shards.size() == 2 && files.exists(temporary_path); },
-                            seconds(2)));
+    w.run_until_renewal_begins();
   }
   SUBCASE("after the proxy has replaced the file, and before it has read the file again") {
-    wait_for_epoch_in(temporary_path);
+    w.run_until_new_epoch_is_in(w.temporary_path);
     w.proxy().pause();
-    wait_for_epoch_in(kServersFile);
+    w.run_until_new_epoch_is_in(kServersFile);
   }
-  opened.servers.front().weight = 2;
-  files.write(kServersFile, format_servers_file(opened));
+  ServersFile outdated = w.file_before;
+  outdated.servers.front().weight = 2;
+  w.proxy().files().write(kServersFile, format_servers_file(outdated));
   if (w.proxy().paused()) w.proxy().resume();
   w.sim.run_for(seconds(5));
 
-  CHECK(admin.replies == std::vector<std::string>{"+OK\r\n"});
-  w.listed.push_back(added);
+  CHECK(w.admin->replies == std::vector<std::string>{"+OK\r\n"});
   CHECK(describe_difference(w.listed, w.topology()->specs()).empty());
-  CHECK(w.ask(admin, {"CLUSTER", "STATUS"}).find("would undo what was changed elsewhere") !=
+  CHECK(w.ask(*w.admin, {"CLUSTER", "STATUS"}).find("would undo what was changed elsewhere") !=
         std::string::npos);
+}
+
+TEST_CASE("regression: servers.json can still be edited if the proxy has failed to renew its epoch") {
+  AddingWorld w;
+  SimFiles& files = w.proxy().files();
+  w.run_until_renewal_begins();
+  files.set_room(0);
+  w.sim.run_for(seconds(1));
+  files.set_room(std::nullopt);
+  REQUIRE(w.admin->replies == std::vector<std::string>{"+OK\r\n"});
+  REQUIRE_FALSE(has_later_epoch(files, kServersFile, *w.file_before.epoch));
+
+  w.listed.back().weight = 3;
+  files.write(kServersFile, format_servers_file({w.listed, w.file_before.epoch}));
+  CHECK(w.agrees_within(seconds(10)));
 }
 
 }  // namespace
