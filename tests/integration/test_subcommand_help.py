@@ -13,8 +13,9 @@ from harness.users import define
 
 
 def client(*words, cwd=None, **variables):
-    """In a folder without certificates, unless `cwd` has some."""
-    return run([workspace.CLIENT, *words], cwd=cwd or workspace.folder(), env={"XDG_CONFIG_HOME": "/nonexistent", **variables})
+    """Without an address in `words`, the client reaches no server, not even a cluster that `cluster/up` has started in this checkout."""
+    environment = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "127.0.0.1:1", **variables}
+    return run([workspace.CLIENT, *words], cwd=cwd or workspace.folder(), env=environment)
 
 
 def subcommands():
@@ -56,7 +57,7 @@ def an_incomplete_command_gets_help():
         done = client("backup", *typed.split())
         assert done.returncode == 2 and f"did you mean 'ringhold backup {meant}" in done.stderr, done
     for folder in ("last", "./lst"):
-        assert client("backup", folder).returncode == 1, "it gets as far as the missing certificates"
+        assert client("backup", folder).returncode == 1, "the word is taken for a folder, and the backup fails to connect"
 
 
 @case()
