@@ -35,6 +35,8 @@ def bootstrap(suite, root, packages=()):
     settings = run(["apt-config", "dump"]).stdout.splitlines()
     lines = [line for line in settings if line.startswith(APT_SETTINGS)]
     (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
+    # Debian's installer or a container engine would write this file.
+    (root / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")
 
 
 def essential_packages(*others):
@@ -81,7 +83,9 @@ def require_root_on_debian(*programs):
 def run_inside(root, script, timeout):
     """Runs lines of bash in a system that is not booted, on this machine's network. Its mounts and processes end with the script."""
     mounts = 'mount --bind "$0" "$0" && mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && mount --rbind /sys "$0/sys"'
-    command = ["unshare", "--mount", "--pid", "--kill-child", "sh", "-c", f'{mounts} && exec chroot "$0" "$@"', root]
+    # The folder becomes the root of the mount namespace, as in a container. After a plain chroot, user namespaces do not work.
+    enter = 'cd "$0" && mount --move . / && exec chroot . "$@"'
+    command = ["unshare", "--mount", "--pid", "--kill-child", "sh", "-c", f"{mounts} && {enter}", root]
     # The last word keeps bash as process 1, which collects the servers that tests leave to it.
     return run([*command, *CLEAN_ENVIRONMENT, "HOME=/root", "bash", "-e", "-c", f"{script}\ntrue"], timeout)
 
