@@ -42,6 +42,7 @@
 //  16  the parts of a transaction across shards name the time at which they run; a LOCK's answer says when
 //      watched keys expire; the series of a command, and the statuses kLateEndsSeries and kSeriesEnded
 //      a command says that it is the first attempt with its stamp; a WATCH in the log lasts longer
+//  17  a transaction that reaches a limit is rolled back; topologies with the cluster's settings
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -117,8 +118,18 @@ inline constexpr ReleaseLevel kLevelOfSeries = 16;
 inline constexpr ReleaseLevel kLevelOfCopyRefusal = 16;
 // Slots that have arrived completely are kept until their hand-over is settled.
 inline constexpr ReleaseLevel kLevelOfKeptArrivals = 16;
+// A transaction or script that reaches a limit of Ringhold's own is rolled back.
+inline constexpr ReleaseLevel kLevelOfWholeResults = 17;
+// No copy of a command takes effect after the command has been answered.
+inline constexpr ReleaseLevel kLevelOfFinalAnswers = 17;
+// Settings such as the eviction policy belong to the cluster.
+inline constexpr ReleaseLevel kLevelOfClusterSettings = 17;
+// The name of a deleted user stays shut out, and restored users are in force before restored keys.
+inline constexpr ReleaseLevel kLevelOfClosedDoors = 17;
+// An export closes a shard only when no element is on its way back to its key.
+inline constexpr ReleaseLevel kLevelOfCompleteExports = 17;
 
-inline constexpr ReleaseLevel kOwnLevel = 16;
+inline constexpr ReleaseLevel kOwnLevel = 17;
 
 // The level of release 0.1.0, the first one in packaging/releases.txt. Handshakes refuse older peers. Logs and
 // snapshots of every level are still read, and the log of a new shard begins at kFirstLevel.
