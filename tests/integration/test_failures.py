@@ -114,7 +114,7 @@ def killed_again_and_again_under_load():
                 client.set(keys[turn], turn)
                 cluster["b"].kill()
                 cluster["b"].start()
-                eventually(lambda key=keys[turn]: client.get(key) is None, "b is back, and empty", 5)
+                eventually(lambda key=keys[turn]: client.get(key) is None, "b is back, and empty", 15)
         load.check()
         expect_limit(load.slowest < DELAY_MAX, f"a key of another shard waited {load.slowest:.2f} s")
 
@@ -191,7 +191,7 @@ def proxy_starts_before_its_servers():
                 pass
             for name in "ab":
                 cluster[name].start()
-            eventually(lambda: client.set("k", "v") and client.dbsize() == 1, "the servers are used", 5)
+            eventually(lambda: client.set("k", "v") and client.dbsize() == 1, "the servers are used", 15)
 
 
 @case(timeout=60)

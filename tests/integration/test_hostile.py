@@ -9,7 +9,7 @@ import threading
 import time
 
 from harness import certs as certificates
-from harness.case import FULL, SANITIZED, MissedLimit, case, expect_limit, note
+from harness.case import FULL, SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.resp import Connection, encode
 from harness.wait import eventually
@@ -300,7 +300,7 @@ def expect_ends(sockets, what):
         except ConnectionError:
             pass
         except TimeoutError:
-            raise MissedLimit(f"{what}: a connection was not ended within 20 s") from None
+            raise AssertionError(f"{what}: a connection was not ended within 20 s") from None
         raw.close()
 
 

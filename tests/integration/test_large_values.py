@@ -5,7 +5,7 @@ import threading
 import time
 
 from harness import workspace
-from harness.case import FULL, SANITIZED, MissedLimit, case, note
+from harness.case import FULL, SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, dataserver, standalone
 from harness.turns import Turns
 from harness.wait import eventually
@@ -81,7 +81,7 @@ def watched(steps):
             slow = [f"{what}: a turn of {longest:.1f} ms" for what, longest in map(min, zip(*rounds)) if longest >= TURN_MS]
             if not slow:
                 return
-        raise MissedLimit(f"in each of {ROUNDS_MAX} rounds: {', '.join(slow)}")
+        expect_limit(not slow, f"in each of {ROUNDS_MAX} rounds: {', '.join(slow)}")
 
     return run
 

@@ -36,7 +36,7 @@ def local_reads_may_be_old():
                 client.set("k", turn)
                 for other in cluster.servers.values():
                     with other.redis() as reader:
-                        eventually(lambda asked=reader, turn=turn: asked.get("k") == str(turn), f"{other.name} has it", 5)
+                        eventually(lambda asked=reader, turn=turn: asked.get("k") == str(turn), f"{other.name} has it", 15)
 
 
 @case(timeout=60, slow=True)
@@ -75,7 +75,7 @@ def readonly_reads_from_a_follower():
                 connection.command("CLUSTER", "MYID")  # such a client is redirected, not served by forwarding
                 assert str(connection.command("GET", "key:1")).startswith("MOVED ")
                 assert connection.command("READONLY") == "OK"
-                eventually(lambda asked=connection: asked.command("GET", "key:99") == b"99", "the follower has it", 5)
+                eventually(lambda asked=connection: asked.command("GET", "key:99") == b"99", "the follower has it", 15)
                 assert [connection.command("GET", f"key:{number}") for number in range(100)] == [b"%d" % n for n in range(100)]
                 assert str(connection.command("SET", "key:1", "x")).startswith("MOVED ")
                 assert connection.command("READWRITE") == "OK"
@@ -91,7 +91,7 @@ def stopped_follower_knows_that_it_is_behind():
             for command in (("CLUSTER", "MYID"), ("READONLY",)):
                 connection.command(*command)
             client.set("k", "old")
-            eventually(lambda: connection.command("GET", "k") == b"old", "the follower has it", 5)
+            eventually(lambda: connection.command("GET", "k") == b"old", "the follower has it", 15)
             follower.pause()
             client.set("k", "new")
             written = time.monotonic()

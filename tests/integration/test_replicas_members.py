@@ -211,7 +211,7 @@ def status_is_the_same_from_everywhere():
                 found = {name: [line.split() for line in lines if cluster.address(name) in line] for name in expected}
                 return {name: "leader" if "leader" in words[0] else "follower" for name, words in found.items()}
 
-            eventually(lambda roles=roles: roles() == expected, f"{server.name} says {expected}, not {roles()}", 3, 0.1)
+            eventually(lambda roles=roles: roles() == expected, f"{server.name} says {expected}, not {roles()}", 15, 0.1)
 
 
 @case(timeout=90)

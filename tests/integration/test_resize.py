@@ -228,7 +228,7 @@ def dead_shard_is_forgotten():
         with cluster["c1"].redis() as client:
             gone = set(client.scan_iter(count=1000))
         assert 800 < len(gone) < 1200
-        eventually(lambda: cluster.status()["total"]["keys"] == len(pairs), "the proxy has heard of all keys", 5, 0.1)
+        eventually(lambda: cluster.status()["total"]["keys"] == len(pairs), "the proxy has heard of all keys", 15, 0.1)
         cluster["c1"].kill()
         kept = {key: value for key, value in pairs.items() if key not in gone}
 

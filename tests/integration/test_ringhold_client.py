@@ -103,7 +103,7 @@ def status():
             status = cluster.status()
             return sum(shard["keys"] or 0 for shard in status["shards"]) == 300 and status
 
-        status = eventually(counted, "the status counts the keys", 5)
+        status = eventually(counted, "the status counts the keys", 15)
         assert {"cluster", "epoch", "shards", "migration", "pending"} <= status.keys(), status
         assert [shard["name"] for shard in status["shards"]] == ["a", "b", "c"]
         for shard in status["shards"]:
@@ -412,7 +412,7 @@ class Terminal:
         limit = time.monotonic() + timeout
         while text not in self.seen:
             left = limit - time.monotonic()
-            expect_limit(left > 0, f"{text!r} did not come: {self.seen!r}")
+            assert left > 0, f"{text!r} did not come: {self.seen!r}"
             if select.select([self.fd], [], [], left)[0]:
                 try:
                     self.seen += os.read(self.fd, 4096)

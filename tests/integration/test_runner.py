@@ -11,6 +11,7 @@ from harness.case import Skip, case
 from harness.processes import run
 
 HEAD = """
+import time
 from pathlib import Path
 from harness.case import Skip, case, expect_limit, only_for_slow_cases
 from harness.processes import Server
@@ -76,11 +77,25 @@ def only_a_missed_limit_gets_a_second_try():
         @case()
         def slow_once():
             print("no report, and no end of line", end="", flush=True)
+            measured = "the first " + "figure"
             expect_limit(is_second_try("slow"))
 
         @case()
         def always_slow():
-            eventually(lambda: False, "never", 0)
+            expect_limit(False)
+
+        @case()
+        def job_lost_once():
+            eventually(lambda: is_second_try("job"), "the job arrives", -1)
+
+        @case()
+        def reply_lost_once():
+            if not is_second_try("reply"):
+                raise TimeoutError("timed out")
+
+        @case(timeout=1)
+        def hangs_once():
+            time.sleep(0 if is_second_try("hang") else 5)
 
         @case()
         def wrong_once():
@@ -107,7 +122,8 @@ def only_a_missed_limit_gets_a_second_try():
     assert any("ImportError: at the top" in line for line in lines), lines
     assert named("second try: ", lines) == ["always_slow", "slow_once"], lines
     assert "slow_once" not in named("failed: ", lines), lines
-    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 6 failed"], lines
+    assert any("measured = 'the first figure'" in line for line in lines), lines
+    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 9 failed"], lines
 
 
 @case()

@@ -116,7 +116,7 @@ def file_written_in_every_way():
         file = cluster.servers_file
 
         def expect(slots):
-            eventually(lambda: sorted(cluster.slots().values()) == slots, f"slots {slots}", 5, 0.1)
+            eventually(lambda: sorted(cluster.slots().values()) == slots, f"slots {slots}", 15, 0.1)
 
         with Load(cluster.proxy) as load:
             cluster.write(three)
@@ -194,7 +194,7 @@ def bad_files_change_nothing():
             cluster.proxy.wait_log("line 3", mark)
             # Back to what it was: no complaint is left.
             cluster.write(cluster.entries("a", "b"))
-            eventually(lambda: not shows_problem(cluster, clean_status), "the status is clean again", 5, 0.1)
+            eventually(lambda: not shows_problem(cluster, clean_status), "the status is clean again", 15, 0.1)
         load.check()
         check_keys(cluster, pairs)
         assert not silent, "\n".join(silent)

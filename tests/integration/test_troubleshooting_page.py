@@ -9,7 +9,7 @@ import shutil
 import time
 
 from harness import certs, workspace
-from harness.case import MissedLimit, case
+from harness.case import case
 from harness.keyspace import ask, send
 from harness.reader import Reader
 from harness.redis_releases import RealRedis
@@ -73,7 +73,7 @@ def let_the_certificate_expire(reader):
         expiring = certs.expiring_at(end, own)
         shutil.copy(expiring.key("server"), own.key("server"))
         shutil.copy(expiring.cert("server"), own.cert("server"))
-        with contextlib.suppress(MissedLimit):
+        with contextlib.suppress(AssertionError):
             return eventually(lambda: says(reader, "ringhold PING", "expired"), "the certificate expires", seconds + 3, 0.3)
     raise AssertionError("the proxy has not loaded the certificate")
 

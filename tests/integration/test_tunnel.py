@@ -70,7 +70,7 @@ def every_byte_arrives_and_little_is_held():
         with tunnel.connect() as program:
             program.send_command("BLPOP", "jobs", 0)
             eventually(lambda: other.info()["blocked_clients"] == 1, "the program waits")
-        eventually(lambda: other.info()["blocked_clients"] == 0, "the server knows that it has gone", 3)
+        eventually(lambda: other.info()["blocked_clients"] == 0, "the server knows that it has gone", 15)
         with tunnel.connect() as program:
             assert program.command("PING") == "PONG"
             server.kill()

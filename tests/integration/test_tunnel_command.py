@@ -7,7 +7,7 @@ import sys
 import urllib.parse
 
 from harness import npm, workspace
-from harness.case import case, expect_limit
+from harness.case import case
 from harness.cluster import Cluster, standalone
 from harness.processes import Server, run
 from harness.resp import Connection, encode
@@ -79,7 +79,7 @@ def the_password_keeps_others_out():
 def only_a_connection_without_the_password_times_out():
     with standalone() as server, url_of_program(server) as url, Connection(url.port, plain=True) as program, Connection(url.port, plain=True) as silent:
         assert program.command("AUTH", url.password) == "OK"
-        expect_limit(silent.closed_within(20))
+        assert silent.closed_within(20)
         assert program.command("PING") == "PONG"
 
 

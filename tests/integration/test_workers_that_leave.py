@@ -43,10 +43,10 @@ def closed_behind_a_long_pipeline(make):
         for size in (100_000, 3_000_000):
             for worker in start_workers(door(place), client, [encode("BLPOP", "jobs", 0) + encode("ECHO", b"x" * size)]):
                 worker.close()
-            eventually(lambda: b"blocked_clients:0\r\n" in client.command("INFO", "clients"), "the close is noticed", timeout=3)
+            eventually(lambda: b"blocked_clients:0\r\n" in client.command("INFO", "clients"), "the close is noticed")
             assert client.command("RPUSH", "jobs", "job") == 1
             # The end of the wait may still be on its way to the shard. Then the job is taken, and put back.
-            eventually(lambda: client.command("LPOP", "jobs") == b"job", "the job is in its list", timeout=3)
+            eventually(lambda: client.command("LPOP", "jobs") == b"job", "the job is in its list")
 
 
 @case(variants=PLACES)
@@ -74,8 +74,8 @@ def closed_while_the_server_stands_still(make):
         assert isinstance([client.reply() for _ in commands][-1], list)
         eventually(lambda: b"connected_clients:1\r\n" in client.command("INFO", "clients"), "the workers' connections are closed")
         for name in waits:
-            eventually(lambda name=name: client.command("LRANGE", "{q}" + name, 0, -1) == JOBS, f"the list '{name}' is as it was pushed", timeout=3)
-        eventually(lambda: client.command("ZRANGE", "{q}sorted", 0, -1, "WITHSCORES") == [b"member", b"1.5"], "the member is back", timeout=3)
+            eventually(lambda name=name: client.command("LRANGE", "{q}" + name, 0, -1) == JOBS, f"the list '{name}' is as it was pushed")
+        eventually(lambda: client.command("ZRANGE", "{q}sorted", 0, -1, "WITHSCORES") == [b"member", b"1.5"], "the member is back")
         for name in [*waits, "sorted"]:
             assert 900 < client.command("TTL", "{q}" + name) <= 1000, name
         assert client.command("EXISTS", "{q}working", "working") == 0
@@ -91,7 +91,7 @@ def closed_while_the_proxy_stands_still_and_the_shard_does_not():
             eventually(lambda: producer.command("EXISTS", "jobs") == 0, "the jobs are taken")
             for worker in workers:
                 worker.close()
-        eventually(lambda: producer.command("LRANGE", "jobs", 0, -1) == JOBS, "the jobs are back in their order", timeout=3)
+        eventually(lambda: producer.command("LRANGE", "jobs", 0, -1) == JOBS, "the jobs are back in their order")
         assert 900 < producer.command("TTL", "jobs") <= 1000
 
 
@@ -127,5 +127,5 @@ def a_reply_that_the_server_drops_is_counted(make):
 
         kill_worker(reads_its_job=True)
         kill_worker(reads_its_job=False)
-        eventually(lambda: b"elements_in_doubt:1\r\n" in client.command("INFO", "everything"), "one loss is counted", timeout=5)
+        eventually(lambda: b"elements_in_doubt:1\r\n" in client.command("INFO", "everything"), "one loss is counted")
         eventually(lambda: "elements of 'jobs' may be lost" in door(place).log(), "the loss is logged")

@@ -4,7 +4,6 @@ cases one by one as lines of JSON. So do the cases of tests/differential."""
 import json
 import os
 import queue
-import re
 import subprocess
 import sys
 import tempfile
@@ -48,7 +47,7 @@ def run_suite(plan, report, meanwhile=lambda: None):
 
 
 class FirstTry:
-    """Holds back the cases that only missed a limit of time or memory: other cases may have taken their time, and the kernel's own
+    """Holds back the cases that only failed an `expect_limit`: other cases may have taken their time, and the kernel's own
     work, such as reclaiming memory after a build, counts as the time of the server that is measured. They get a second try, alone.
     Every other failure is reported at once."""
 
@@ -59,15 +58,8 @@ class FirstTry:
         self.names = []
 
     def missed_limit(self, name, seconds, output):
-        self.report.tries_again(name, seconds, reason_in(output))
+        self.report.tries_again(name, seconds, output)
         self.names.append(name)
-
-
-def reason_in(output):
-    """Of a failed case, in one line: its last statement in the file of the case, and the exception."""
-    places = re.findall(r'File ".*/(test_\w+\.py)", line (\d+)', output)
-    exceptions = re.findall(r"^[\w.]+(?:Error|Exception|Timeout|Expired|Limit)\b.*", output, re.MULTILINE)
-    return " ".join([*map(":".join, places[-1:]), *exceptions[:1]] or output.splitlines()[:1])[:300]
 
 
 def run_files(plan, report, files, patterns, meanwhile):

@@ -102,10 +102,10 @@ class Report:
     # Only integration.FirstTry treats a missed limit of time or memory differently.
     missed_limit = failed
 
-    def tries_again(self, name, seconds, reason):
+    def tries_again(self, name, seconds, output):
         with self._lock:
             self.sums.second_tries.append(name + self.label)
-            print(f"     {name}{self.label} has missed a limit ({seconds:.2f} s) and is run again: {reason}", flush=True)
+            print(f"     {name}{self.label} has missed a limit ({seconds:.2f} s) and is run again:\n{indented(output)}", flush=True)
 
     def skipped(self, name, reason):
         if not self._may_skip(name, reason):

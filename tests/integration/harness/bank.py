@@ -5,7 +5,6 @@ import random
 import threading
 from dataclasses import dataclass, field
 
-from harness.case import expect_limit
 from harness.keyspace import pipelined, select, send
 from harness.replicas import SLOWER
 from harness.resp import ReplyError, encode
@@ -78,7 +77,7 @@ class Bank:
         self._stopping.set()
         for thread in self._threads:
             thread.join(70)
-            expect_limit(kind or not thread.is_alive(), "a teller hangs")
+            assert kind or not thread.is_alive(), "a teller hangs"
         if kind is None:
             self.final = self._journals(self.node)
 

@@ -14,7 +14,7 @@ import subprocess
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, MissedLimit, Skip, expect_limit, only_for_slow_cases
+from harness.case import SANITIZED, Skip, expect_limit, only_for_slow_cases
 
 TIMEOUT = 60 if SANITIZED else 20
 NEEDED = {"chromium": "chromium", "certutil": "libnss3-tools", "pk12util": "libnss3-tools"}
@@ -139,7 +139,7 @@ class Browser:
         while number not in self._replies:
             left = limit - time.monotonic()
             if left <= 0:
-                raise MissedLimit(f"the browser does not answer {method}:\n{self.log()}")
+                raise AssertionError(f"the browser does not answer {method}:\n{self.log()}")
             self._receive(left)
         reply = self._replies.pop(number)
         assert "error" not in reply, f"{method}: {reply['error']}"

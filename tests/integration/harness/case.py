@@ -1,10 +1,7 @@
 """A case is a function of a test_*.py file, marked with @case; its name is the file's and the function's."""
 
 import os
-import subprocess
 from dataclasses import dataclass
-
-import redis
 
 FULL = bool(os.environ.get("RINGHOLD_TEST_FULL"))
 SANITIZED = bool(os.environ.get("RINGHOLD_TEST_SANITIZED"))
@@ -20,18 +17,15 @@ class Skip(Exception):
 
 
 class MissedLimit(AssertionError):
-    """Something took too long or too much memory, which a busy machine can cause. No other failure gets a second try."""
+    """Raised by `expect_limit` alone. No other failure gets a second try, since a timeout may be a lost reply or a lost job."""
 
 
 class CaseTimeout(BaseException):
     """Not an Exception, so that no handler of a case swallows it."""
 
 
-LIMIT_ERRORS = (MissedLimit, CaseTimeout, TimeoutError, subprocess.TimeoutExpired, redis.TimeoutError)
-
-
 def expect_limit(is_kept, what="a limit of time or memory was missed"):
-    """`assert` for an upper bound on time or memory, and for nothing else."""
+    """`assert` for an upper bound on measured time or memory, and for nothing else. A busy machine can miss such a bound."""
     if not is_kept:
         raise MissedLimit(what)
 

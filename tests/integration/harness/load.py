@@ -4,7 +4,7 @@ import subprocess
 import threading
 import time
 
-from harness.case import LIMIT_ERRORS, expect_limit
+from harness.case import MissedLimit, expect_limit
 
 
 class Load:
@@ -34,7 +34,7 @@ class Load:
             thread.join(30)
             if thread.is_alive():
                 self.problems.append("a client hangs")
-        if kind is not None and issubclass(kind, LIMIT_ERRORS):
+        if kind is MissedLimit:
             self.check(requests_min=0)  # a second try must not hide a wrong reply
 
     def check(self, requests_min=50):

@@ -9,10 +9,10 @@ import time
 from pathlib import Path
 
 from harness import workspace
-from harness.case import SANITIZED, MissedLimit
+from harness.case import SANITIZED
 from harness.wait import eventually
 
-READY_TIMEOUT = 60 if SANITIZED else 15
+READY_TIMEOUT = 60 if SANITIZED else 30
 STOP_TIMEOUT = 30 if SANITIZED else 12
 READY = re.compile(r"^ready addr=(\S+):(\d+)$", re.MULTILINE)
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
@@ -76,7 +76,7 @@ class Server:
         limit = time.monotonic() + READY_TIMEOUT
         while not (found := is_ready()):
             if time.monotonic() >= limit:
-                raise MissedLimit(f"{self.name} is not ready:\n{self.log()[-2000:]}")
+                raise AssertionError(f"{self.name} is not ready:\n{self.log()[-2000:]}")
             time.sleep(0.01)
         self.port = int(found.group(2))
 
@@ -91,7 +91,7 @@ class Server:
             log.seek(size)
             return log.read().decode(errors="replace")
 
-    def wait_log(self, pattern, since=0, timeout=10):
+    def wait_log(self, pattern, since=0, timeout=20):
         """Waits until the log, from `since` on, has a line that matches (any case); returns that line."""
         expression = re.compile(f"^.*(?:{pattern}).*$", re.IGNORECASE | re.MULTILINE)
 
@@ -138,7 +138,7 @@ class Server:
         try:
             status = self.process.wait(timeout)
         except subprocess.TimeoutExpired:
-            raise MissedLimit(f"{self.name} does not end:\n{self.log()[-2000:]}") from None
+            raise AssertionError(f"{self.name} does not end:\n{self.log()[-2000:]}") from None
         _running.remove(self)
         self.process = None
         self._record_crash(status)

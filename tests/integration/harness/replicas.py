@@ -7,7 +7,7 @@ import time
 
 from harness import certs as certificates
 from harness import workspace
-from harness.case import FULL, LIMIT_ERRORS, SANITIZED
+from harness.case import FULL, SANITIZED, MissedLimit
 from harness.cluster import Cluster, dataserver, proxy
 from harness.resp import ReplyError
 from harness.wait import eventually
@@ -165,7 +165,7 @@ class Counting:
             client.join(30)
             if client.is_alive():
                 self.problems.append(f"{client.key}: the client hangs")
-        if kind is not None and issubclass(kind, LIMIT_ERRORS):
+        if kind is MissedLimit:
             self.check_replies()  # a second try must not hide a wrong reply
 
     def flows(self, timeout=15):

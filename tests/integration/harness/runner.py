@@ -15,7 +15,7 @@ import traceback
 from pathlib import Path
 
 from harness import processes, workspace
-from harness.case import CASES, LIMIT_ERRORS, NOTES, CaseTimeout, Skip, run_function
+from harness.case import CASES, NOTES, CaseTimeout, MissedLimit, Skip, run_function
 
 
 def main():
@@ -72,13 +72,10 @@ def run_case(case, name, channel):
 
 
 def is_missed_limit(error):
-    """False also where the limit was missed while cleaning up after a failed assertion."""
-    if not isinstance(error, LIMIT_ERRORS):
-        return False
-    while error := error.__context__:
-        if isinstance(error, AssertionError) and not isinstance(error, LIMIT_ERRORS):
-            return False
-    return True
+    """False also where the limit was missed while cleaning up after another failure."""
+    while isinstance(error, MissedLimit):
+        error = error.__context__
+    return error is None
 
 
 def variables(error):

@@ -53,6 +53,6 @@ class Difference:
         """Now, or with the next look at whoever is asked for it."""
         found = []
         try:
-            eventually(lambda: found.append(self.of(name, **labels)) or found[-1] == expected, "", 3, 0.1)
+            eventually(lambda: found.append(self.of(name, **labels)) or found[-1] == expected, "", 10, 0.1)
         except AssertionError:
             raise AssertionError(f"{self.node.name}: {name}{labels} went on by {found[-1:]}, not by {expected}") from None

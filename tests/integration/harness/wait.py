@@ -2,13 +2,9 @@
 
 import time
 
-from harness.case import MissedLimit
 
-
-def eventually(condition, what, timeout=10.0, interval=0.02):
-    """Calls `condition` until it gives something true, and returns that. An exception counts as not yet.
-
-    If an assertion of `condition` still fails in the end, that is a wrong result rather than a missed limit."""
+def eventually(condition, what, timeout=20.0, interval=0.02):
+    """Calls `condition` until it gives something true, and returns that. An exception counts as not yet."""
     limit = time.monotonic() + timeout
     problem = None
     while True:
@@ -20,8 +16,7 @@ def eventually(condition, what, timeout=10.0, interval=0.02):
         except Exception as error:  # noqa: BLE001: told below if it does not pass
             problem = error
         if time.monotonic() > limit:
-            is_wrong = isinstance(problem, AssertionError) and not isinstance(problem, MissedLimit)
-            raise (AssertionError if is_wrong else MissedLimit)(f"not within {timeout} s: {what}" + (f" (last: {problem!r})" if problem else ""))
+            raise AssertionError(f"not within {timeout} s: {what}" + (f" (last: {problem!r})" if problem else ""))
         time.sleep(interval)
 
 
