@@ -60,34 +60,35 @@ services:
       - certs:/ringhold/certs
       - admin-certs:/ringhold/admin-certs
 
+  # The data servers divide the machine's memory. If you give each of them a mem_limit, remove --memory-shared-by.
   dataserver1:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver1:9443"]
+    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver1:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data1:/ringhold/data"]
 
   dataserver2:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver2:9443"]
+    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver2:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data2:/ringhold/data"]
 
   dataserver3:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver3:9443"]
+    command: [ringhold-dataserver, --name, a, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver3:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data3:/ringhold/data"]
 
   dataserver4:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver4:9443"]
+    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver4:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data4:/ringhold/data"]
 
   dataserver5:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver5:9443"]
+    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver5:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data5:/ringhold/data"]
 
   dataserver6:
     <<: *dataserver
-    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver6:9443"]
+    command: [ringhold-dataserver, --name, b, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver6:9443", --memory-shared-by, "6"]
     volumes: ["certs:/ringhold/certs:ro", "data6:/ringhold/data"]
 
   # A third shard, for when there is more to hold: add shard-c to COMPOSE_PROFILES in .env, and run `docker-compose up -d`.
@@ -95,19 +96,19 @@ services:
   dataserver7:
     <<: *dataserver
     profiles: [shard-c]
-    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver7:9443"]
+    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver7:9443", --memory-shared-by, "9"]
     volumes: ["certs:/ringhold/certs:ro", "data7:/ringhold/data"]
 
   dataserver8:
     <<: *dataserver
     profiles: [shard-c]
-    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver8:9443"]
+    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver8:9443", --memory-shared-by, "9"]
     volumes: ["certs:/ringhold/certs:ro", "data8:/ringhold/data"]
 
   dataserver9:
     <<: *dataserver
     profiles: [shard-c]
-    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver9:9443"]
+    command: [ringhold-dataserver, --name, c, --data-dir, data, --addr, "0.0.0.0:9443", --advertise, "dataserver9:9443", --memory-shared-by, "9"]
     volumes: ["certs:/ringhold/certs:ro", "data9:/ringhold/data"]
 
   # Cluster-aware clients go to the address that they are told, and they are on the host.

@@ -16,7 +16,7 @@ add_subdirectory(migration)
 add_subdirectory(session)
 
 ringhold_library(rh_dataserver
-  SOURCES housekeeping.cpp server.cpp
+  SOURCES derived_bound.cpp housekeeping.cpp server.cpp
   LINKS rh_data_session
   CODE cold)
 

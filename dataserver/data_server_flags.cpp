@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <uv.h>
 
 #include <filesystem>
 
@@ -27,6 +28,19 @@ std::string data_folder(const DataServerFlags& flags) {
   return folder.empty() ? "." : folder;
 }
 
+ServerKind kind_of(const DataServerFlags& flags) {
+  return flags.data_dir.empty() ? ServerKind::kCache : ServerKind::kDurable;
+}
+
+// Returns the memory that the data servers of this machine or cgroup have together.
+std::uint64_t memory_within(std::uint64_t cgroup_limit) {
+  return cgroup_limit != 0 ? cgroup_limit : uv_get_total_memory();
+}
+
+std::uint64_t derived_keys_bytes(ServerKind kind, std::uint64_t cgroup_limit, std::uint32_t servers) {
+  return memory_budget(kind, memory_within(cgroup_limit) / servers).keys_bytes;
+}
+
 }  // namespace
 
 void declare(CommandLine& line, DataServerFlags& flags) {
@@ -35,8 +49,10 @@ void declare(CommandLine& line, DataServerFlags& flags) {
   line.size("value-bytes-max", flags.value_bytes_max,
             "The largest value that is accepted (with --data-dir: 16mb at most)");
   line.size("max-memory", flags.max_memory,
-            "The memory limit for keys and values; 0 means no limit (default: derived from the cgroup's "
-            "memory limit, if there is one)");
+            "The memory limit for keys and values; 0 means no limit (default: derived from the memory of the "
+            "machine or cgroup)");
+  line.number("memory-shared-by", flags.memory_shared_by, {1, kMemorySharersMax},
+              "How many data servers share that memory; each derives its --max-memory from an equal part");
   line.size("script-memory", flags.script_memory,
             "The memory limit for Lua and the scripts' source code, for all tenants together (default: 2gb, "
             "or less if the cgroup has a memory limit)");
@@ -162,17 +178,33 @@ Result<void> check_name(const DataServerFlags& flags) {
 }
 
 MemoryBudget budget_of(const DataServerFlags& flags, std::uint64_t limit) {
-  const MemoryBudget usual =
-      memory_budget(flags.data_dir.empty() ? ServerKind::kCache : ServerKind::kDurable, limit);
-  const MemoryBudget budget{flags.max_memory.value_or(usual.keys_bytes),
-                            flags.buffer_memory.value_or(usual.buffer_bytes),
-                            flags.script_memory.value_or(usual.script_bytes)};
-  if (limit == 0) return budget;
-  log::info("the cgroup allows {} MB: --max-memory is {}mb, --buffer-memory {}mb, --script-memory {}mb",
-            limit / limits::kMiB, budget.keys_bytes / limits::kMiB, budget.buffer_bytes / limits::kMiB,
+  // Buffers and scripts are not divided among servers: they are rarely full, and they limit what a client may
+  // send.
+  const MemoryBudget usual = memory_budget(kind_of(flags), limit);
+  const MemoryBudget budget{
+      flags.max_memory.value_or(derived_keys_bytes(kind_of(flags), limit, flags.memory_shared_by)),
+      flags.buffer_memory.value_or(usual.buffer_bytes), flags.script_memory.value_or(usual.script_bytes)};
+  if (flags.is_once()) return budget;
+  log::info("the {} {} MB{}: --max-memory is {}mb, --buffer-memory {}mb, --script-memory {}mb",
+            limit != 0 ? "cgroup allows" : "machine has", memory_within(limit) / limits::kMiB,
+            flags.memory_shared_by > 1 ? fmt::format(" for {} data servers", flags.memory_shared_by) : "",
+            budget.keys_bytes / limits::kMiB, budget.buffer_bytes / limits::kMiB,
             budget.script_bytes / limits::kMiB);
-  if (budget.keys_bytes == 0) log::warn("with --max-memory 0, the kernel kills this server when it is full");
+  if (limit != 0 && budget.keys_bytes == 0)
+    log::warn("with --max-memory 0, the kernel kills this server when it is full");
   return budget;
+}
+
+void bound_keys(DataServerOptions& options, const DataServerFlags& flags, std::uint64_t limit) {
+  options.process_memory = limit;
+  options.memory_shared_by = flags.memory_shared_by;
+  options.max_memory = flags.max_memory.value_or(0);
+  if (flags.max_memory) return;
+  options.derive_max_memory = [kind = kind_of(flags), limit](std::uint32_t servers) {
+    return derived_keys_bytes(kind, limit, servers);
+  };
+  // Keys above the default for a whole cgroup would get the server killed.
+  options.raised_max_memory = limit != 0 ? options.derive_max_memory(1) : memory_within(limit);
 }
 
 DataServerOptions data_server_options_from(const DataServerFlags& flags,

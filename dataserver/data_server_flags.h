@@ -18,6 +18,7 @@ struct DataServerFlags : ServerFlags {
   std::string name;
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
   std::optional<std::uint64_t> max_memory;
+  std::uint32_t memory_shared_by = 1;
   std::optional<std::uint64_t> script_memory;
   std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
   std::string machine;
@@ -53,6 +54,8 @@ Result<void> check_name(const DataServerFlags& flags);
 
 // Takes each share of memory from its flag, or else derives it from `limit`, which is the cgroup's limit or 0.
 MemoryBudget budget_of(const DataServerFlags& flags, std::uint64_t limit);
+// Sets the options for the memory limit of keys. `limit` is the cgroup's limit or 0.
+void bound_keys(DataServerOptions& options, const DataServerFlags& flags, std::uint64_t limit);
 // Returns the options that do not depend on the memory budget. Precondition: check() has succeeded.
 DataServerOptions data_server_options_from(const DataServerFlags& flags,
                                            std::shared_ptr<const Authenticator> authenticator,

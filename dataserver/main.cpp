@@ -103,9 +103,8 @@ Result<void> serve(const Flags& flags) {
   // The proxy applies the ACL file to the cluster. Only a server without a name needs the file itself, because it
   // serves before it is in a cluster.
   if (flags.runs_proxy() && !flags.name.empty()) options.acl_file.clear();
-  options.process_memory = memory_limit;
+  bound_keys(options, flags, memory_limit);
   options.connections_max = connections_max_of(flags, budget.buffer_bytes);
-  options.max_memory = budget.keys_bytes;
   options.script_memory = budget.script_bytes;
   options.memory_limits = memory_limits_for(budget.buffer_bytes);
   options.report_file_waits = [&certificates, &passwords](WaitReport& waits) {
@@ -213,11 +212,10 @@ Result<void> complete_proxy(Flags& flags) {
   return {};
 }
 
-// --eviction needs no --max-memory, since CONFIG SET can set a limit later.
 Result<void> check_use(const CommandLine& line, const Flags& flags) {
   constexpr std::string_view kOfAllShards =
-      "name value-bytes-max max-memory script-memory tenant-script-time-limit machine zone eviction data-dir "
-      "backup";
+      "name value-bytes-max max-memory memory-shared-by script-memory tenant-script-time-limit machine zone "
+      "eviction data-dir backup";
   constexpr std::string_view kOfDurableShards =
       "leader-zones archive-log-max keep-flushed join reads election-timeout";
   const bool serves = flags.check_backup.empty();

@@ -16,6 +16,7 @@
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/replica_acks.h"
+#include "dataserver/derived_bound.h"
 #include "dataserver/dispatch/forwarder.h"
 #include "dataserver/housekeeping.h"
 #include "dataserver/membership/authority.h"
@@ -63,6 +64,7 @@ class DataServer::Impl final : private AcceptHandler,
     if (!options_.name.empty()) identity_.mode = "cluster";
     add_parameters(process_, options_, shard_, notifications_);
     process_.config.add(tracked_keys_parameter(forwarder_.router().tracked_keys()));
+    process_.config.add(derived_bound_.parameter());
     process_.config.add(process_.acl_log.length_parameter());
     report_script_calls(shard_, process_, world_.clock, [this](std::uint64_t id) {
       const auto found = sessions_.find(id);
@@ -84,10 +86,12 @@ class DataServer::Impl final : private AcceptHandler,
   ~Impl() override { archive_.release_all(); }
 
   Result<Address> start(const std::function<void(const Result<void>&)>& ready) {
+    derived_bound_.start();
     if (backups_ != nullptr) {
       const Result<void> restored = backups_->restore([this] { return process_.stats.traffic().commands; });
       if (!restored) return restored.error();
     }
+    if (has_all_keys()) derived_bound_.follow_keys();
     if (const Result<void> started = users_.start(); !started) return started.error();
     const ListenOptions listen{.connections_max = options_.connections_max,
                                .connections_per_address_max = options_.connections_per_address_max,
@@ -179,6 +183,7 @@ class DataServer::Impl final : private AcceptHandler,
   void tick() {
     schedule_tick();
     load_.sample();
+    if (has_all_keys()) derived_bound_.follow_keys();
     housekeeping_.tick();
     process_.stats.sample(world_.clock.turn_time(), shard_.store().used_bytes());
     process_.audit.tick(world_.clock.turn_time());
@@ -207,6 +212,12 @@ class DataServer::Impl final : private AcceptHandler,
     bootstrap_search_.tick();
     if (shutdown_command_.discards() && listener_ == nullptr) stop_if_done();
     report_waits();
+  }
+
+  // Returns false while the store lacks keys that it is about to get from its log, a snapshot or a restore.
+  bool has_all_keys() {
+    if (shard_.state().loader().restricts()) return false;
+    return cache_ != nullptr || (replica() != nullptr && why_not_caught_up().empty());
   }
 
   void report_waits() {
@@ -393,6 +404,7 @@ class DataServer::Impl final : private AcceptHandler,
        .is_standalone = [this] { return is_standalone(); },
        .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); },
        .events = events_.get()}};
+  DerivedBound derived_bound_{world_, options_, shard_};
   LoadGauge load_{process_.stats, shard_.store()};
   Housekeeping housekeeping_{world_, shard_, load_, options_.reclaims_memory};
   Forwarder forwarder_{world_, options_, shard_};

@@ -113,7 +113,7 @@ choose_proxy_options() {
   if [[ $1 -gt 1 ]] && ! port_owner $(($1 - 1)) >/dev/null; then proxy_options+=(--one-redis "127.0.0.1:$(($1 - 1))"); fi
 }
 
-# launch_dataserver NAME PORT SHARD MODE
+# launch_dataserver NAME PORT SHARD MODE SERVERS: SERVERS is the number of data servers that share the machine's memory.
 launch_dataserver() {
   local name=$1 port=$2 shard=$3 proxy_options=() keep=(--data-dir "$state/data/$1")
   if [[ $4 == cache ]]; then keep=(--backup "$state/data/$name.rh"); fi
@@ -123,7 +123,7 @@ launch_dataserver() {
   fi
   mkdir -p "$state/data"
   launch "$name" "$bin/ringhold-dataserver" --addr "127.0.0.1:$port" --name "$shard" "${keep[@]}" "${proxy_options[@]}" \
-    --cert "$certs/server.crt" --key "$certs/server.key" --ca "$certs/ca.crt"
+    --memory-shared-by "$5" --cert "$certs/server.crt" --key "$certs/server.key" --ca "$certs/ca.crt"
 }
 
 # wait_ready NAME: until the process has printed its ready line; 1 when it has ended or says nothing for 10 minutes. It

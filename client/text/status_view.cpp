@@ -55,12 +55,12 @@ std::string fullest_text(const std::vector<Json>& shards, int columns) {
     part = used / bound;
   }
   if (fullest == nullptr) return "";
-  return "\n" +
-         fitted(fmt::format("memory: shard {} is the fullest, with {:.0f}% of {}",
-                            dash_if_empty(text_of(*fullest, "name")), part * 100,
-                            bytes_text(number_of(*fullest, "max_bytes"))),
-                columns) +
-         "\n";
+  const std::string which = shards.size() > 1 ? fmt::format("shard {} is the fullest, with ",
+                                                            dash_if_empty(text_of(*fullest, "name")))
+                                              : "";
+  const std::string text =
+      fmt::format("memory: {}{:.0f}% of {}", which, part * 100, bytes_text(number_of(*fullest, "max_bytes")));
+  return "\n" + fitted(text, columns) + "\n";
 }
 
 // Lists the unsharded databases in numerical order.
@@ -342,7 +342,8 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   std::string out = headline(status, shards, count_replicas(shards), style);
   if (!shards.empty()) out += "\n" + render_shards(shards, style);
   out += missing_totals_text(shards, style.columns);
-  out += fullest_text(shards, style.columns);
+  out += fullest_text(shards.empty() ? std::vector<Json>(1, field(status, "lone_cache")) : shards,
+                      style.columns);
   out += hit_rate_text(shards, style.columns);
   out += databases_text(shards);
   out += tenants_text(list_of(status, "tenants"));

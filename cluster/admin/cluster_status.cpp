@@ -316,6 +316,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
                    {"behind", behind_json(status.behind)},
                    {"warnings", warnings_json(status)}};
+  if (status.lone_cache) document["lone_cache"] = shard_json(*status.lone_cache);
   if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
   if (status.flushes != FlushStats{}) document["flushes"] = flushes_json(status.flushes);

@@ -190,7 +190,7 @@ struct ClusterStatus {
   std::uint64_t generation = 0;
   std::string authority;  // the name of the shard that decides topologies
   std::vector<ShardStatus> shards;
-  std::optional<ShardStatus> lone_cache;  // a cache without a topology; it appears only in warnings
+  std::optional<ShardStatus> lone_cache;  // a cache without a topology, which is no shard
   std::vector<MoveStatus> moves;
   bool paused = false;             // no further slot starts moving until CLUSTER RESUME
   std::vector<std::string> waits;  // why slots do not move, though they are to

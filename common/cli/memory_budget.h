@@ -1,4 +1,4 @@
-// Divides the memory limit of a server's cgroup among keys, buffers and scripts. The result provides the
+// Divides the memory that a server may use among keys, buffers and scripts. The result provides the
 // defaults for flags that were not given. The shares follow the rule in docs/operations.md, "What to plan
 // for".
 #pragma once
@@ -17,8 +17,7 @@ struct MemoryBudget {
 
 enum class ServerKind : std::uint8_t { kProxy, kCache, kDurable };
 
-// Divides the cgroup's memory limit for this kind of server. A `limit_bytes` of 0 means that the cgroup has
-// no limit.
+// Divides the memory for this kind of server. A `limit_bytes` of 0 means that there is no limit.
 MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes);
 
 }  // namespace ringhold

@@ -28,6 +28,7 @@ MemoryLimit::MemoryLimit(const DataServerOptions& options, Store& store, ShardCl
       store_(store),
       clock_(clock),
       observers_(observers),
+      own_limit_{.keys_bytes = options.max_memory},
       configured_bytes_(options.max_memory),
       bytes_max_(options.max_memory),
       eviction_(options.eviction),
@@ -40,7 +41,14 @@ void MemoryLimit::set_eviction(EvictionPolicy eviction) {
   store_.count_all_uses(is_lfu(eviction));
 }
 
-void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
+void MemoryLimit::set_own_limit(OwnLimit limit) {
+  own_limit_ = limit;
+  if (!is_overridden_) set_bytes_max(std::nullopt);
+}
+
+void MemoryLimit::set_bytes_max(std::optional<std::uint64_t> setting) {
+  is_overridden_ = setting.has_value();
+  const std::uint64_t bytes = setting.value_or(own_limit_.keys_bytes);
   configured_bytes_ = bytes_max_ = bytes;
   const std::uint64_t live = store_.live_bytes();
   const std::uint64_t slices = store_.size() / limits::kEvictKeysPerSlice;
@@ -58,20 +66,21 @@ void MemoryLimit::sample() {
   temporary_limit_bytes_ -=
       std::min<std::uint64_t>(temporary_limit_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
   if (configured_bytes_ == 0 || options_.process_memory == 0) return;
-  const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
+  const std::uint64_t allowed = options_.process_memory / (is_overridden_ ? 1 : own_limit_.sharers);
+  const std::uint64_t resident_max = allowed - allowed / 5;
   const std::uint64_t resident = options_.probe->usage().resident_bytes;
   const std::uint64_t live = store_.live_bytes();
   // Evicted memory returns to the system with a delay, so lower the limit in small steps and keep a minimum.
   const std::uint64_t fitting =
       resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
-  const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
+  const std::uint64_t least = std::min(configured_bytes_, allowed / 16);
   bytes_max_ = std::clamp(fitting, least, configured_bytes_);
   if (resident > resident_max) temporary_limit_bytes_ = std::min(temporary_limit_bytes_, fitting);
   if (resident <= resident_max || std::exchange(has_logged_cgroup_warning_, true)) return;
   log::warn(
-      "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
+      "this process uses {} of the {} MB that it may use in its cgroup: while it does, keys cannot grow to "
       "--max-memory",
-      resident / limits::kMiB, options_.process_memory / limits::kMiB);
+      resident / limits::kMiB, allowed / limits::kMiB);
 }
 
 bool MemoryLimit::can_evict() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -29,7 +30,15 @@ class MemoryLimit {
   std::uint64_t bytes_max() const {
     return temporary_limit_bytes_ > bytes_max_ && can_evict() ? temporary_limit_bytes_ : bytes_max_;
   }
-  void set_bytes_max(std::uint64_t bytes);
+  // Overrides the server's own limit. With nullopt, that limit applies again.
+  void set_bytes_max(std::optional<std::uint64_t> setting);
+  // The limit that applies unless set_bytes_max() overrides it.
+  struct OwnLimit {
+    std::uint64_t keys_bytes = 0;
+    // The number of servers that get equal parts of the cgroup's memory.
+    std::uint32_t sharers = 1;
+  };
+  void set_own_limit(OwnLimit limit);
   // Lowers the temporary limit towards the target. Must be called after each round of background eviction.
   void follow_eviction();
   // Lowers the target if the process nears the memory limit of its cgroup. Freed memory may be too fragmented
@@ -80,6 +89,8 @@ class MemoryLimit {
   Store& store_;
   ShardClock& clock_;
   const ShardObservers& observers_;
+  OwnLimit own_limit_;
+  bool is_overridden_ = false;
   std::uint64_t configured_bytes_;
   // The size that eviction aims for. It is `configured_bytes_`, unless sample() has lowered it.
   std::uint64_t bytes_max_;

@@ -31,6 +31,9 @@ enum class Reads : std::uint8_t {
   kLocal,
 };
 
+// The largest --memory-shared-by. It is above the 700 servers that cluster/up can start.
+inline constexpr std::uint32_t kMemorySharersMax = 1000;
+
 struct DataServerOptions {
   Address addr{"127.0.0.1", 9443};
   // The address that other processes use. The default is `addr` with the port that was actually bound.
@@ -60,6 +63,12 @@ struct DataServerOptions {
   std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
   // The memory limit of the store in bytes, or 0 for no limit.
   std::uint64_t max_memory = 0;
+  // If this function is set, DerivedBound replaces `max_memory`. It returns the limit for a server that shares
+  // the memory with so many data servers, itself included.
+  std::function<std::uint64_t(std::uint32_t servers)> derive_max_memory;
+  std::uint32_t memory_shared_by = 1;
+  // The highest limit to which DerivedBound may raise the derived one.
+  std::uint64_t raised_max_memory = 0;
   // The memory that the kernel allows the process, or 0 if no limit is known. See MemoryLimit::sample.
   std::uint64_t process_memory = 0;
   // Enables the MemoryReclaimer. It is off in the simulator, where all servers share one allocator.

@@ -471,3 +471,24 @@ def a_single_process_crashes_grows_and_restarts(flags):
         assert set(place.pids()) == {"a", "b"} and ask(place.node(), "GET", "k") == b"v"
         script("down", "--wipe")
         assert not place.running() and not place.folder.exists()
+
+
+@case(timeout=120)
+def the_servers_divide_the_memory():
+    def limits(count):
+        node, found = place.node(), []
+        for number in range(1, count + 1):
+            node.port = place.port + number
+            found.append(node.redis().info("memory")["maxmemory"])
+        return found
+
+    with Place() as place:
+        place.up("--shards", "1", "--cache")
+        [whole] = limits(1)
+        assert place.script("add").returncode == 0
+        eventually(lambda: len(set(limits(2))) == 1, "both have the same share")
+        halves = limits(2)
+        assert 0.4 * whole < halves[0] <= whole / 2
+        place.script("down")
+        place.up()
+        assert limits(2) == halves
