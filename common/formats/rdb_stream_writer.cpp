@@ -17,7 +17,7 @@ constexpr std::size_t kLongTextHeadBytes = 5;
 
 void end_listpack_item(Writer& out, std::size_t start) {
   const std::size_t size = out.bytes().size() - start;
-  const unsigned bytes = Listpack::back_length_bytes(size);
+  const unsigned bytes = Listpack::back_length_bytes(size) - (Listpack::has_two_back_lengths(size) ? 1U : 0U);
   for (unsigned left = bytes; left > 0; --left)
     out.little((size >> 7 * (left - 1) & 0x7FU) | (left == bytes ? 0U : 0x80U), 1);
 }

@@ -52,7 +52,8 @@ class StreamWriter {
   // released, or belongs to one of its group's consumers.
   void finish(const StreamState& state, Writer& out);
   // Returns true if a field has one of the three sizes that no single encoding makes readable for all
-  // versions of Redis and Valkey. Such a field is written as Redis 7.0 writes it.
+  // versions of Redis and Valkey. Such a field is written as Redis 8.8 writes it. An older server would
+  // accept the value and crash when it is read, so the caller must keep the value from such a server.
   bool has_unportable_field() const { return has_unportable_field_; }
 
  private:

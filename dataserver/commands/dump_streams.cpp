@@ -83,6 +83,8 @@ void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
                          .groups = {}};
   for (const auto& [name, group] : stream.groups()) state.groups.push_back(dumped_group(name, *group));
   if (stream.producers() != nullptr) state.producers = dumped_producers(*stream.producers());
+  // Producers give the payload the form of Redis 8.8, so that the servers which would crash on it refuse it.
+  if (nodes.has_unportable_field() && !state.producers) state.producers.emplace();
   writer.form(state.form());
   nodes.finish(state, writer);
 }

@@ -84,8 +84,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   INVARIANT(whole.file->finish().ok());
   Digest copy;
   INVARIANT(copy.read(whole.exported, whole.exported.size()).empty());
-  // What an export loses, it warns of.
-  INVARIANT(copy.sum == whole.sum ||
-            whole.file->warning().find("lose their idempotent IDs") != std::string::npos);
+  // An export sorts the producers of a stream, which changes the digest.
+  INVARIANT(copy.sum == whole.sum || whole.file->warning().find("has idempotent IDs") != std::string::npos);
   return 0;
 }

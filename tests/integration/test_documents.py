@@ -33,7 +33,7 @@ def random_edits_through_a_failover_a_resize_a_restart_and_copies():
             server.start()
         model.check(client)
         assert client.command("PEXPIRETIME", "doc:1") == FAR_DEADLINE
-        done(cluster.proxy, "export", file)
+        done(cluster.proxy, "export", file, "--format", "redis")
         done(cluster.proxy, "backup", archive)
         for words in (("import", file), ("restore", archive)):
             with Cluster(2) as copy:

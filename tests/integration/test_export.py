@@ -119,8 +119,10 @@ def full_disk():
     try:
         with standalone() as source:
             send(source, *ballast(4))
-            expect_words(refused(source, "export", disk / "dump.rdb")["error"], disk, "No space left")
-            assert not list(disk.iterdir())
+            for flags in ([], ["--dry-run"], ["--finish"]):
+                export = Transfer(source, "export", disk / "dump.rdb", *flags).start()
+                expect_words(export.report(1)["error"], disk, "No space left")
+                assert not list(disk.iterdir()) and "closed" not in export.log()
     finally:
         namespaces.unmount(disk)
 
@@ -131,7 +133,7 @@ def redis_8_takes_deadlines_of_fields():
     file = new_file()
     with standalone() as source:
         fill_timed_hashes(source)
-        done(source, "export", file)
+        done(source, "export", file, "--format", "redis")
         with loaded(file, "redis8") as reader:
             assert timed_hashes(reader) == timed_hashes(source)
             send(reader, ("RESTORE", "small", 0, *send(source, ("DUMP", "small")), "REPLACE"))

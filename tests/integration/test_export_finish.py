@@ -4,14 +4,13 @@ import contextlib
 import itertools
 import signal
 import threading
-import types
 
 from harness import workspace
 from harness.case import case, note
 from harness.cluster import Cluster, durable_standalone, standalone
+from harness.exports import MARKER, held_export
 from harness.keyspace import LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fill, plain_keys, send
 from harness.redis_releases import RealRedis
-from harness.relay import Relay
 from harness.replicas import Counting, ReplicatedCluster
 from harness.resp import ReplyError, encode
 from harness.terminal import Terminal
@@ -19,22 +18,9 @@ from harness.transfer import Transfer, done, expect_words, printed, refused
 from harness.users import AsUser, add_tenant
 from harness.wait import eventually
 
-MB = 1_000_000
-MARKER = "ringhold:unfinished-export"
-
 
 def is_closed(node, key="key"):
     return str(ask(node, "EXISTS", key)).startswith("LOADING")
-
-
-@contextlib.contextmanager
-def held_export(node, target, *flags):
-    """An export that has sent 2 MB to the target, and can send no more until the relay is released."""
-    with Relay(types.SimpleNamespace(port=target.port, certs=None), up=2 * MB) as relay:
-        relay.url = f"redis://127.0.0.1:{relay.port}"
-        export = Transfer(node, "export", relay.url, *flags).start()
-        export.wait_until(relay.is_holding, "it is sending")
-        yield export, relay
 
 
 class Ledgers:
@@ -180,6 +166,17 @@ def a_second_export_stops_the_first():
             relay.release()
             expect_words(first.report(1)["error"], "another export")
         assert is_closed(source) and ask(target, "KEYS", "*") == [b"written after the switch"]
+
+
+@case(slow=True)
+def a_second_export_that_is_refused_leaves_the_first_alone():
+    with standalone() as source, RealRedis() as target:
+        send(source, *ballast(5))
+        with held_export(source, target, "--finish") as (first, relay):
+            eventually(lambda: ask(target, "DBSIZE") > 1, "the first keys arrive")
+            expect_words(refused(source, "export", target.url, "--finish")["error"], "has not ended")
+            relay.release()
+            assert first.report()["keys"] == ask(target, "DBSIZE")
 
 
 @case(slow=True, variants={"finish": ["--finish"], "copy": []})

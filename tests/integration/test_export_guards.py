@@ -7,6 +7,7 @@ from harness import workspace
 from harness.caches import Caches
 from harness.case import case
 from harness.cluster import durable_standalone, keys_of, standalone
+from harness.exports import held_export
 from harness.keyspace import LIBRARY, ask, ballast, contents, expect_untouched, plain_keys, send
 from harness.redis_releases import RealRedis
 from harness.replicas import SLOWER, ReplicatedCluster
@@ -51,12 +52,17 @@ def a_repeated_finish_does_not_claim_that_the_redis_has_the_export():
 @case()
 def a_url_with_a_database_leaves_no_keys_behind():
     with with_one_redis() as (cluster, door), RealRedis() as target:
+        node = cluster.proxy
         send(door, ("SET", "key", 1))
-        expect_words(refused(cluster.proxy, "export", target.url + "/0", "--finish")["error"], "ends with /0", "one-redis")
-        assert not is_closed(cluster.proxy)
+        send(target, ("SET", "of another application", 1), database=3)
+        for flags in (["--finish"], ["--replace"], ["--replace", "--dry-run"]):
+            error = expect_untouched(target, lambda: refused(node, "export", target.url + "/3", *flags))["error"]
+            expect_words(error, "ends with /3", "--database one-redis=3")
+        assert not is_closed(node)
         send(door, ("FLUSHDB",))
-        send(cluster.proxy, ("SET", "key", 1))
-        assert verify_as_printed(cluster.proxy, done(cluster.proxy, "export", target.url + "/0", "--finish"))["keys"] == 1
+        send(node, ("SET", "key", 1), ("FUNCTION", "LOAD", LIBRARY))
+        report = done(node, "export", target.url + "/0", "--finish")
+        assert report["libraries"] == 1 and verify_as_printed(node, report)["keys"] == 1
 
 
 @case()
@@ -198,9 +204,12 @@ def only_the_export_ends_its_job():
 
 @case()
 def the_advice_after_a_failed_export_with_a_pattern_works():
-    with standalone() as source, RealRedis("redis7", "--maxmemory", "3500kb") as target:
-        send(source, *ballast(3))
-        error = refused(source, "export", target.url, "--match", "ballast:*")["error"]
+    with standalone() as source, RealRedis() as target:
+        send(source, *ballast(4))
+        with held_export(source, target, "--match", "ballast:*") as (export, relay):
+            send(target, ("CONFIG", "SET", "maxmemory", "1mb"))
+            relay.release()
+            error = export.report(1)["error"]
         assert "empty its database 0 with FLUSHDB" in error and "--replace" not in error, error
         send(target, ("CONFIG", "SET", "maxmemory", 0), ("FLUSHDB",))
         done(source, "export", target.url, "--match", "ballast:*")

@@ -71,7 +71,7 @@ def keys_of_the_target_are_deleted_only_with_leave():
         send(source, ("SET", "new", 1))
         send(target, ("MSET", "old", 1, "new", 0))
         send(target, ("SET", "of another application", 1), database=5)
-        is_refused_unchanged(source, target, ["--finish"], "3 keys in databases 0 and 5", "--replace")
+        is_refused_unchanged(source, target, ["--finish"], "2 keys in database 0", "--replace")
         plan = expect_untouched(target, lambda: done(source, "export", target.url, "--replace", "--finish", "--dry-run"))["plan"]
         assert plan == [{"database": 0, "deleted": 2, "copied": 1, "left": 0}, {"database": 5, "deleted": 0, "copied": 0, "left": 1}]
         assert ask(source, "GET", "new") == b"1"
@@ -132,14 +132,13 @@ def unfit_servers_are_refused_and_the_advice_works():
         for fault, cure, words in (
             (("REPLICAOF", "127.0.0.1", workspace.free_port()), ("REPLICAOF", "NO", "ONE"), "REPLICAOF NO ONE"),
             (("ACL", "SETUSER", "default", "-restore"), ("ACL", "SETUSER", "default", "+restore"), "has refused RESTORE"),
-            (("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "volatile-lru"), ("CONFIG", "SET", "maxmemory-policy", "noeviction"), "evicts"),
             (("CONFIG", "SET", "maxmemory", "2mb"), ("CONFIG", "SET", "maxmemory", "1gb"), "raise its maxmemory"),
         ):
             send(target, fault)
             expect_words(refused(source, "export", target.url, *flags)["error"], words)
             send(target, cure)
             assert ask(target, "DBSIZE") == 0 and ask(source, "DBSIZE") == 60
-        expect_words(refused(source, "export", target.url, *flags)["error"], "other libraries", "--replace")
+        expect_words(refused(source, "export", target.url, *flags)["error"], "another library 'drills'", "--replace")
         done(source, "export", target.url, *flags, "--replace")
         assert send(target, ("DBSIZE",), ("SELECT", 1), ("GET", "key"), ("FCALL", "echo_first", 0, "a")) == [60, "OK", b"1", b"a"]
 

@@ -41,7 +41,7 @@ def they_outlast_a_restart_a_restore_an_export_and_a_move():
         assert timed_hashes(cluster.proxy) == expected
 
         for write, read, place in (("backup", "restore", folder / "archive"), ("export", "import", folder / "dump.rdb")):
-            done(cluster.proxy, write, place)
+            done(cluster.proxy, write, place, *(["--format", "redis"] if write == "export" else []))
             done(other, read, place, "--replace")
             assert timed_hashes(other) == expected, read
         done(other, "restore", folder / "archive", "--replace", "--ttl", "remaining")

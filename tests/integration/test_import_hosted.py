@@ -136,8 +136,8 @@ def redis_7_0_loads_an_export_without_deadlines_of_fields():
     with standalone() as source:
         send(source, ("HSET", "hash", "lasting", 1, "expiring", 2, "due", 3), ("HEXPIRE", "hash", 1000, "FIELDS", 1, "expiring"))
         send(source, ("HPEXPIRE", "hash", 1, "FIELDS", 1, "due"))
-        expect_words(" ".join(done(source, "export", file)["warnings"]), "--no-field-deadlines")
-        assert not done(source, "export", file, "--no-field-deadlines", "--replace")["warnings"]
+        expect_words(refused(source, "export", file)["error"], "--no-field-deadlines")
+        assert not done(source, "export", file, "--no-field-deadlines")["warnings"]
     shutil.copy(file, folder)
     with RealRedis(folder=folder) as reader:
         assert reader.redis().hgetall("hash") == {"lasting": "1", "expiring": "2"}

@@ -78,7 +78,7 @@ def log_snapshot_users_archive_and_export(seed):
             expect_same(contents(node, DATABASES), keys)
             assert ask(node, "ACL LOAD") == "OK" and ask(node, "ACL LIST") == users
         done(node, "backup", folder / "archive")
-        done(node, "export", folder / "dump.rdb")
+        done(node, "export", folder / "dump.rdb", "--format", "redis")
     with Cluster(1) as restored, standalone() as imported:
         done(restored.proxy, "restore", folder / "archive", "--users")
         expect_same(contents(restored.proxy, DATABASES), keys)

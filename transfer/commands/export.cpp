@@ -21,40 +21,25 @@ bool has_succeeded(const Result<Report>& report) {
 }
 
 // Adds the lines that say what a successful --finish has covered, and what it has not.
-void describe_finish(const ClosingJob& closing, std::uint64_t skipped, Report& report) {
+void describe_finish(const ClosingJob& closing, const std::string& skipped, Report& report) {
   if (const std::string others = closing.describe_keys_left_out(); !others.empty())
     report.lines.push_back("not exported: the keys in " + others);
-  report.lines.push_back(fmt::format(
-      "the export has every acknowledged write{}{}, and {} stays closed",
-      closing.closes_everything() ? "" : " to " + closing.subject(),
-      skipped == 0 ? "" : fmt::format(" except for the {} that --skip has left out", counted(skipped, "key")),
-      closing.closes_everything() ? "the cluster" : "that part"));
-}
-
-// Clients' URLs often end with /0, and a user who copies one does not mean to leave other databases behind.
-Result<void> check_url_leaves_out_nothing(const std::string& destination, const ClosingJob& closing) {
-  const Result<RedisUrl> url = parse_redis_url(destination);
-  if (!url || !url->database || !closing.leaves_out_neighbours()) return {};
-  return Error{
-      fmt::format("the URL ends with /{0}, which would leave out the keys in {1}; nothing was changed. "
-                  "Remove /{0} to export "
-                  "all databases, or say --database {0} in its place",
-                  *url->database, closing.describe_keys_left_out())};
+  report.lines.push_back(
+      fmt::format("the export has every acknowledged write{}{}, and {} stays closed",
+                  closing.closes_everything() ? "" : " to " + closing.subject(),
+                  skipped.empty() ? "" : fmt::format(" except for the {} that --skip has left out", skipped),
+                  closing.closes_everything() ? "the cluster" : "that part"));
 }
 
 // Runs the steps of an export. `closing` closes the cluster to clients, and is null without --finish.
 Result<Report> export_keys(const Context& context, ExportDestination& destination, ClosingJob* closing) {
   const bool is_dry_run = context.request.load.is_dry_run;
-  if (const Result<void> whole = closing != nullptr
-                                     ? check_url_leaves_out_nothing(context.request.places.front(), *closing)
-                                     : Result<void>();
-      !whole)
-    return whole.error();
   if (const Result<void> prepared = destination.prepare(); !prepared) return prepared.error();
   if (const Result<void> free = closing != nullptr ? closing->check_can_close() : Result<void>(); !free)
     return free.error();
   ExportSource source(context);
-  if (is_dry_run || (closing != nullptr && !closing->is_closed())) {
+  // The plan comes first even if the cluster is closed already, because closing takes over a running export's job.
+  if (is_dry_run || closing != nullptr) {
     if (const Result<void> taken = source.refresh(); !taken) return taken.error();
     Result<Report> plan = destination.dry_run(source);
     if (has_succeeded(plan) && closing != nullptr)
@@ -71,7 +56,7 @@ Result<Report> export_keys(const Context& context, ExportDestination& destinatio
   if (done) done = destination.commit();
   if (!done) return done.error();
   report->fields.flag("finished", closing != nullptr);
-  if (closing != nullptr) describe_finish(*closing, destination.skipped_keys(), *report);
+  if (closing != nullptr) describe_finish(*closing, destination.describe_skipped(), *report);
   return report;
 }
 
@@ -79,7 +64,16 @@ Result<Report> export_keys(const Context& context, ExportDestination& destinatio
 
 Result<void> check_may_overwrite(const Context& context, bool is_unfinished) {
   const Request& request = context.request;
-  if (request.load.again || !request.from.empty()) return {};
+  if (request.load.again || (!request.from.empty() && is_unfinished)) return {};
+  // Without a cluster, nothing records that applications have switched. The first advice is not --again, because
+  // that would stay in the command line when the user repeats it.
+  if (!request.from.empty())
+    return Error{
+        fmt::format("{} may have newer keys than the archive; nothing was changed. If its keys are outdated, "
+                    "{} and repeat the "
+                    "command, or add --again this once",
+                    request.places.front(),
+                    is_redis_url(request.places.front()) ? "delete them with FLUSHDB" : "delete the file")};
   const Result<Target> target = survey(context.cluster);
   if (!target) return target.error();
   const std::string& name = request.places.front();

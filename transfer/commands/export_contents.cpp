@@ -1,12 +1,7 @@
 #include "transfer/commands/export_contents.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <optional>
 #include <utility>
-
-#include "common/base/text.h"
 
 namespace ringhold::transfer {
 
@@ -15,39 +10,38 @@ namespace {
 // Encodes all keys, and passes them to the sender if there is one.
 class EncodingPass final : public RecordSink {
  public:
-  EncodingPass(const Context& context, const RedisAbilities& abilities, UnixMs time, RedisSender* sender)
-      : context_(context), encoder_(abilities, time, context.request.no_field_deadlines), sender_(sender) {}
+  // `now` is the time by the cluster's clock.
+  EncodingPass(const Context& context, const KeyEncoder::Options& options, UnixMs now, RedisSender* sender)
+      : context_(context),
+        encoder_(options),
+        lua_(options.abilities.lua),
+        now_(now),
+        sender_(sender),
+        contents_{ExportMisfits(context.request.load.selection)} {
+    contents_.state.keys.fill(KeyTally(now));
+  }
 
   Result<void> take(const Record& record) override {
     Result<std::optional<EncodedKey>> encoded = encoder_.take(record);
     if (!encoded) return encoded.error();
     if (!*encoded) return {};
     EncodedKey& key = **encoded;
-    if (key.incompatibility) return take_incompatible(record.database, record.key, *key.incompatibility);
+    if (key.misfit) {
+      contents_.misfits.add_key(record.database, record.key, *key.misfit);
+      return {};
+    }
     if (key.has_losses && !std::exchange(has_warned_of_stream_losses_, true))
       context_.progress.warn(stream_losses_warning(record.key));
-    ExportContents::KeyCounts& keys = contents_.keys.at(record.database);
-    keys = {keys.all + 1, keys.without_expiry + (key.may_expire ? 0 : 1)};
-    contents_.bytes += key.commands.largest_argument() + record.key.size();
-    return sender_ != nullptr ? sender_->send(record.database, std::move(key.commands)) : Result<void>();
+    count(record, key);
+    return sender_ != nullptr ? sender_->send(own_database(record.database), std::move(key)) : Result<void>();
   }
   Result<void> take_library(std::string_view code) override {
-    contents_.libraries.emplace_back(code);
+    if (contents_.misfits.admits_library(code, lua_)) contents_.state.libraries.emplace_back(code);
     return {};
   }
-  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
                                  const Incompatibility& cause) override {
-    const bool is_skipped = context_.request.load.selection.skips(cause.reason);
-    ++(is_skipped ? contents_.skipped : contents_.incompatible_keys[cause.reason]);
-    if (contents_.incompatible_fields.size() >= limits::kIncompatibleKeysNamedMax) return {};
-    contents_.incompatible_lines.push_back(fmt::format("{} \"{}\" in database {}: {}",
-                                                       is_skipped ? "leaving out" : "cannot export",
-                                                       printable(key), database, cause.detail));
-    JsonObject& fields = contents_.incompatible_fields.emplace_back();
-    fields.text("key", printable(key))
-        .number("database", database)
-        .text("reason", incompatibility_name(cause.reason));
-    return {};
+    return cannot_export(key, cause.detail);
   }
 
   Result<ExportContents> read(ExportSource& source) {
@@ -59,42 +53,36 @@ class EncodingPass final : public RecordSink {
   }
 
  private:
+  void count(const Record& record, const EncodedKey& key) {
+    contents_.state.keys.at(record.database).add(key.end);
+    contents_.state.has_deadlines = contents_.state.has_deadlines || key.has_deadlines;
+    contents_.bytes += key.commands.largest_argument() + record.key.size();
+    // The keys of an old archive may have expired, and then take no memory.
+    if (key.end == kNoDeadline || key.end > now_) contents_.memory_bytes += key.memory_bytes;
+    const std::vector<std::string>& labels = key.commands.labels();
+    for (std::size_t i = 1; i < labels.size(); ++i)
+      contents_.further_commands.insert(labels[i].substr(0, labels[i].find(' ')));
+  }
+
   const Context& context_;
   KeyEncoder encoder_;
+  LuaGlobals lua_;
+  UnixMs now_;
   RedisSender* sender_;
   ExportContents contents_;
   bool has_warned_of_stream_losses_ = false;
 };
 
-std::string incompatibility_advice(IncompatibilityKind reason, std::uint64_t keys) {
-  const char* remedy =
-      reason == IncompatibilityKind::kModule ? "use a server that has the JSON module"
-      : reason == IncompatibilityKind::kFieldDeadlines
-          ? "use Redis 7.4 or Valkey 9, say --no-field-deadlines to let the fields last for ever"
-      : reason == IncompatibilityKind::kTooLarge
-          ? "raise the server's proto-max-bulk-len to that size and its "
-            "client-query-buffer-limit to twice as much"
-          : "rename the key";
-  return fmt::format("{}: {}, or leave {} out with --skip {}", counted(keys, "key"), remedy,
-                     keys == 1 ? "it" : "them", incompatibility_name(reason));
-}
-
 }  // namespace
 
 Result<ExportContents> read_contents(const Context& context, ExportSource& source,
-                                     const RedisAbilities& abilities, RedisSender* sender) {
-  return EncodingPass(context, abilities, source.time(), sender).read(source);
-}
-
-Report incompatible_keys_report(const ExportContents& contents, const std::string& url) {
-  std::vector<std::string> advice;
-  for (const auto& [reason, keys] : contents.incompatible_keys)
-    advice.push_back(incompatibility_advice(reason, keys));
-  Report report{.lines = contents.incompatible_lines};
-  report.fields.list("misfits", contents.incompatible_fields);
-  report.failure =
-      fmt::format("{} cannot hold all keys, and was not changed. For {}", url, fmt::join(advice, ". For "));
-  return report;
+                                     const RedisAbilities& abilities, const ExportClocks& clocks,
+                                     RedisSender* sender) {
+  const KeyEncoder::Options options{.abilities = abilities,
+                                    .now = source.time() + clocks.cluster_lead,
+                                    .drops_field_deadlines = context.request.no_field_deadlines,
+                                    .deadline_shift = clocks.shift};
+  return EncodingPass(context, options, context.tasks.wall_ms() + clocks.cluster_lead, sender).read(source);
 }
 
 }  // namespace ringhold::transfer

@@ -18,11 +18,11 @@ class ExportDestination {
   virtual Result<void> prepare() = 0;
   // Reads all keys, and reports what write() would do. It changes nothing, and calling it is optional.
   virtual Result<Report> dry_run(ExportSource& source) = 0;
-  // Writes all keys. The destination does not count as complete until commit() is called.
+  // Writes all keys, and then looks whether the destination has them. It does not count as complete until commit() is called.
   virtual Result<Report> write(ExportSource& source) = 0;
-  // Returns the number of keys that write() has left out because of --skip.
-  virtual std::uint64_t skipped_keys() const { return 0; }
-  // Marks the destination as complete.
+  // Says what write() has left out because of --skip, such as "3 keys", or returns an empty string.
+  virtual std::string describe_skipped() const = 0;
+  // Marks the destination as complete, and looks whether that has lasted.
   virtual Result<void> commit() = 0;
   // Cleans up after any of the functions above has failed. If the destination is left incomplete, returns a
   // sentence that tells the user so. Otherwise returns an empty string.
@@ -34,7 +34,7 @@ std::unique_ptr<ExportDestination> make_file_destination(const Context& context)
 std::unique_ptr<ExportDestination> make_redis_destination(const Context& context, ClosingJob* closing);
 
 // Fails if the export must not overwrite its destination, because applications may have switched to it.
-// `is_unfinished` is true if the destination has the marker of an unfinished export.
+// `is_unfinished` is true if all that would be overwritten has the marker of an unfinished export.
 Result<void> check_may_overwrite(const Context& context, bool is_unfinished);
 
 // Returns a report with a line such as "wrote 5 keys and 0 libraries to dump.rdb (1 KB), as of ...".

@@ -8,6 +8,7 @@
 #include "common/tenants/database_name.h"
 #include "transfer/archive/archiver.h"
 #include "transfer/commands/tenants.h"
+#include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
 
@@ -18,15 +19,27 @@ namespace {
 class ExportFilter final : public ForwardingSink {
  public:
   ExportFilter(const Context& context, Selection selection, RecordSink& out)
-      : ForwardingSink(out), context_(context), selection_(std::move(selection)) {}
+      : ForwardingSink(out),
+        context_(context),
+        selection_(std::move(selection)),
+        url_database_(database_of_target(context.request)) {}
 
   Result<void> take(const Record& record) override {
     if (!selection_.takes(record.database, record.key)) return {};
     const Result<Database> place = destination_of(record.database);
     if (!place) return place.error();
+    const SourceDatabase origin = selection_.number_of(record.database).value_or(record.database);
+    // As in every Redis client, the number in the URL says where to write. It selects nothing.
+    if (url_database_ && *url_database_ != place->number)
+      return Error{
+          fmt::format("the URL ends with /{0}, but the keys of database {1} would go to database {2}; "
+                      "nothing was changed. Remove /{0} to let "
+                      "them go there, put them into database {0} with --database {1}={0}, or select other "
+                      "databases with --database",
+                      *url_database_, source_database_name(origin), place->number)};
     Record placed = record;
     placed.database = place->number;
-    origins_.try_emplace(place->number, selection_.number_of(record.database).value_or(record.database));
+    origins_.try_emplace(place->number, origin);
     keys_ += record.is_last ? 1 : 0;
     return inner().take(placed);
   }
@@ -63,6 +76,7 @@ class ExportFilter final : public ForwardingSink {
 
   const Context& context_;
   Selection selection_;
+  std::optional<SourceDatabase> url_database_;
   DatabaseSet used_databases_;
   ExportSource::Origins origins_;
   std::uint64_t keys_ = 0;
@@ -132,7 +146,26 @@ Result<ExportSource::Counts> ExportSource::read(RecordSink& sink, std::string_vi
   ExportFilter filter(context_, selection_, sink);
   context_.progress.begin(stage);
   if (const Result<void> read = source_->read(filter); !read) return read.error();
+  advise_renumbering(filter.origins());
   return Counts{filter.keys(), filter.libraries(), filter.origins()};
+}
+
+// The manual recommends `import --database 0=1`, and the application's old URL leads to database 0.
+void ExportSource::advise_renumbering(const Origins& origins) {
+  if (origins.empty() || origins.contains(0) || selection_.renames() || context_.request.one_redis_as) return;
+  const std::uint32_t number = origins.begin()->first;
+  if ((selection_.chooses_databases() && number != 1) || std::exchange(has_advised_renumbering_, true))
+    return;
+  context_.progress.warn(
+      fmt::format("the export has no keys for database 0, and keeps the number of database {0}. If you "
+                  "imported with `--database 0={0}` "
+                  "and your applications will use database 0 again, export with `--database {0}=0`",
+                  number));
+}
+
+std::optional<SourceDatabase> database_of_target(const Request& request) {
+  const Result<RedisUrl> url = parse_redis_url(request.places.front());
+  return url ? url->database : std::nullopt;
 }
 
 }  // namespace ringhold::transfer

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -36,16 +37,23 @@ class ExportSource {
 
   // time() and read() refer to the point in time that try_snapshots() has chosen last.
   UnixMs time() const { return source_->time_by_clock(); }
+  // Returns how far the running cluster's clock is ahead of this machine's. It is 0 for the archive of --from.
+  UnixMs clock_lead() const { return context_.request.from.empty() ? source_->cut().time - time() : 0; }
   Result<Counts> read(RecordSink& sink, std::string_view stage);
 
  private:
   Result<void> open();
+  void advise_renumbering(const Origins& origins);
 
   const Context& context_;
   std::unique_ptr<ObjectStore> store_;
   std::set<std::string> damaged_snapshots_;
   std::unique_ptr<ArchiveSource> source_;
   Selection selection_;
+  bool has_advised_renumbering_ = false;
 };
+
+// Returns the database with which the URL of the export's target ends, if any.
+std::optional<SourceDatabase> database_of_target(const Request& request);
 
 }  // namespace ringhold::transfer

@@ -38,7 +38,7 @@ Result<RedisSourceOptions> redis_options(const Context& context) {
   const Request& request = context.request;
   Result<RedisUrl> url = parse_redis_url(request.places.front());
   if (!url) return url.error();
-  if (url->database)
+  if (url->database && request.verb != Verb::kExport)
     context.progress.warn(fmt::format(
         "the URL ends with /{}, so other databases and all functions are left out", *url->database));
   if (!request.source_user.empty()) url->user = request.source_user;

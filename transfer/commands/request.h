@@ -70,8 +70,8 @@ struct Request {
   std::string from;        // For export, the archive to read instead of the running cluster.
   // For export, the database number that the keys of the --one-redis address get.
   std::optional<std::uint32_t> one_redis_as;
-  rdb::Dialect format = rdb::Dialect::kRedis;  // Only for export.
-  bool no_field_deadlines = false;             // Only for export.
+  std::optional<rdb::Dialect> format;  // Only for export.
+  bool no_field_deadlines = false;     // Only for export.
 
   // Options of undo-flush.
   std::string flush;  // A number, a time, kNewestFlush or kAllFlushes. If empty, the user is asked.

@@ -10,10 +10,29 @@
 #include "common/base/text.h"
 #include "common/formats/dump_payload.h"
 #include "dataserver/backup/field_items.h"
+#include "transfer/export/memory_estimate.h"
 
 namespace ringhold::transfer {
 
 namespace {
+
+// Converts an expiry time to the server's clock. Times in the far future stay as they are, because they might
+// otherwise exceed what the server accepts.
+UnixMs shifted_deadline(UnixMs deadline, UnixMs shift) {
+  constexpr UnixMs kFarFuture = UnixMs{1} << 45;
+  return deadline == kNoDeadline || deadline > kFarFuture ? deadline : std::max<UnixMs>(deadline + shift, 1);
+}
+
+UnixMs end_of_key(const Record& record, const ExportedValue& value) {
+  if (value.earliest_expiry == kNoDeadline) return record.deadline;
+  UnixMs last = 0;
+  for (std::size_t i = 0; i < value.timed_items.size(); i += 2) {
+    const UnixMs deadline = decode_field_item(value.timed_items[i]).value().deadline;
+    if (deadline == kNoDeadline) return record.deadline;
+    last = std::max(last, deadline);
+  }
+  return earlier_deadline(record.deadline, last);
+}
 
 void add_restore(const Record& record, UnixMs deadline, dumps::Writer payload, CommandList& out) {
   out.add({"RESTORE", record.key, std::to_string(deadline == kNoDeadline ? 0 : deadline),
@@ -28,13 +47,17 @@ void add_key_deadline(const Record& record, CommandList& out) {
 
 void add_plain_value(const Record& record, ExportedValue& value, CommandList& out) {
   dumps::Writer payload;
-  payload.type(exported_type(record.type));
-  if (record.type != ValueType::kStream) payload.length(value.count);
+  if (record.type == ValueType::kStream) {
+    payload.form(value.stream.form());
+  } else {
+    payload.type(exported_type(record.type));
+    payload.length(value.count);
+  }
   payload.raw(value.body.take());
   add_restore(record, record.deadline, std::move(payload), out);
 }
 
-void add_timed_hash(const Record& record, const ExportedValue& hash, CommandList& out) {
+void add_timed_hash(const Record& record, const ExportedValue& hash, UnixMs shift, CommandList& out) {
   dumps::Writer payload;
   payload.begin(rdb::Type::kHash, hash.count);
   std::map<UnixMs, std::vector<std::string_view>> names_by_deadline;
@@ -43,7 +66,7 @@ void add_timed_hash(const Record& record, const ExportedValue& hash, CommandList
     payload.text(field.name);
     payload.text(hash.timed_items[i + 1]);
     if (hash.earliest_expiry != kNoDeadline && field.deadline != kNoDeadline)
-      names_by_deadline[field.deadline].push_back(field.name);
+      names_by_deadline[shifted_deadline(field.deadline, shift)].push_back(field.name);
   }
   add_restore(record, record.deadline, std::move(payload), out);
   for (const auto& [deadline, names] : names_by_deadline) {
@@ -67,12 +90,16 @@ std::string entry_id_text(const rdb::EntryId& id) {
 // that the server chooses the entries' encoding.
 Result<void> add_stream_by_entries(const Record& record, const ExportedValue& value, CommandList& out) {
   rdb::Input in(value.body.bytes(), {.text_bytes_max = value.body.bytes().size()});
-  const rdb::Stream stream = rdb::read_stream(in, rdb::Form::kStream2);
+  const rdb::Stream stream = rdb::read_stream(in, value.stream.form());
   if (!in.ok() || stream.is_too_large) return cannot_export(record.key, "it is too large to be re-encoded");
   dumps::Writer payload;
-  payload.type(rdb::Type::kStream);
-  rdb::StreamWriter().finish({.last = {}, .max_deleted = {}, .added = stream.added, .groups = stream.groups},
-                             payload);
+  const rdb::StreamState empty{.last = {},
+                               .max_deleted = {},
+                               .added = stream.added,
+                               .groups = stream.groups,
+                               .producers = stream.producers};
+  payload.form(empty.form());
+  rdb::StreamWriter().finish(empty, payload);
   add_restore(record, kNoDeadline, std::move(payload), out);
   stream.visit_entries([&](const rdb::EntryId& id, std::span<const std::string_view> fields) {
     const std::string text = entry_id_text(id);
@@ -87,7 +114,7 @@ Result<void> add_stream_by_entries(const Record& record, const ExportedValue& va
   return {};
 }
 
-Result<void> add_whole_value(const Record& record, ExportedValue& value, CommandList& out) {
+Result<void> add_whole_value(const Record& record, ExportedValue& value, UnixMs shift, CommandList& out) {
   if (value.stream.has_unportable_field()) return add_stream_by_entries(record, value, out);
   if (record.type == ValueType::kJson) {
     if (value.count != 1 || record.items.size() != 1)
@@ -95,7 +122,7 @@ Result<void> add_whole_value(const Record& record, ExportedValue& value, Command
     out.add({"JSON.SET", record.key, "$", record.items.front()});
     add_key_deadline(record, out);
   } else if (record.has_field_deadlines) {
-    add_timed_hash(record, value, out);
+    add_timed_hash(record, value, shift, out);
   } else {
     add_plain_value(record, value, out);
   }
@@ -125,30 +152,44 @@ void CommandList::append(CommandList more) {
 Result<std::optional<EncodedKey>> KeyEncoder::take(const Record& record) {
   Result<std::optional<ExportedValue>> whole = values_.add(record);
   if (!whole) return whole.error();
+  unreported_memory_bytes_ += estimate_memory_bytes(record, options_.abilities);
   if (!*whole) return std::optional<EncodedKey>();
   ExportedValue& value = **whole;
-  if (drops_field_deadlines_ && value.earliest_expiry != kNoDeadline) value.drop_field_deadlines(now_);
+  if (options_.drops_field_deadlines && value.earliest_expiry != kNoDeadline)
+    value.drop_field_deadlines(options_.now);
   if (value.count == 0 && record.type != ValueType::kString) return std::optional<EncodedKey>();
+  if (record.type == ValueType::kStream) unreported_memory_bytes_ += value.body.bytes().size();
   const bool has_field_deadlines = value.earliest_expiry != kNoDeadline;
-  EncodedKey key{.may_expire = record.deadline != kNoDeadline || has_field_deadlines,
+  EncodedKey key{.has_deadlines = record.deadline != kNoDeadline || has_field_deadlines,
+                 .end = end_of_key(record, value),
+                 .memory_bytes = std::exchange(unreported_memory_bytes_, 0),
                  .has_losses = value.stream.has_losses()};
-  if (const Result<void> added = add_whole_value(record, value, key.commands); !added) return added.error();
-  key.incompatibility = incompatibility_of(record, has_field_deadlines, key.commands);
+  Record shifted = record;
+  shifted.deadline = shifted_deadline(record.deadline, options_.deadline_shift);
+  if (const Result<void> added = add_whole_value(shifted, value, options_.deadline_shift, key.commands);
+      !added)
+    return added.error();
+  key.misfit = misfit_of(record, has_field_deadlines, key.commands);
   return std::optional(std::move(key));
 }
 
-std::optional<Incompatibility> KeyEncoder::incompatibility_of(const Record& record, bool has_field_deadlines,
-                                                              const CommandList& commands) const {
+std::optional<Misfit> KeyEncoder::misfit_of(const Record& record, bool has_field_deadlines,
+                                            const CommandList& commands) const {
+  const RedisAbilities& abilities = options_.abilities;
   if (record.key == kExportMarker)
-    return Incompatibility{IncompatibilityKind::kDatabase, "the export needs this name for its own marker"};
-  if (record.type == ValueType::kJson && !abilities_.has_documents)
-    return Incompatibility{IncompatibilityKind::kModule, "it is a JSON document"};
-  if (has_field_deadlines && !abilities_.has_field_deadlines)
-    return Incompatibility{IncompatibilityKind::kFieldDeadlines, "its fields have expiry times"};
-  if (commands.largest_argument() > abilities_.argument_bytes_max ||
-      commands.bytes().size() > abilities_.request_bytes_max)
-    return Incompatibility{IncompatibilityKind::kTooLarge,
-                           "it takes " + format_bytes(commands.bytes().size())};
+    return Misfit{IncompatibilityKind::kDatabase, "the export needs this name for its own marker",
+                  "rename the key"};
+  if (record.type == ValueType::kJson && !abilities.has_documents)
+    return Misfit{IncompatibilityKind::kModule, "it is a JSON document",
+                  "use a server that has the JSON module"};
+  if (has_field_deadlines && !abilities.has_field_deadlines)
+    return Misfit{IncompatibilityKind::kFieldDeadlines, "its fields have expiry times",
+                  "use Redis 7.4 or Valkey 9, say --no-field-deadlines to let the fields last for ever"};
+  if (commands.largest_argument() > abilities.argument_bytes_max ||
+      commands.bytes().size() > abilities.request_bytes_max)
+    return Misfit{IncompatibilityKind::kTooLarge, "it takes " + format_bytes(commands.bytes().size()),
+                  "raise the server's proto-max-bulk-len to that size and its client-query-buffer-limit to "
+                  "twice as much"};
   return std::nullopt;
 }
 

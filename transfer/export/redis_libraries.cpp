@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
 #include "transfer/load/function_plan.h"
 
 namespace ringhold::transfer {
@@ -12,12 +13,16 @@ Result<void> check_libraries(RedisTarget& target, const std::vector<std::string>
   if (codes.empty()) return {};
   const Result<std::vector<std::string>> present = target.libraries();
   if (!present) return present.error();
-  const auto is_exported = [&codes](const std::string& code) {
-    return std::ranges::find(codes, code) != codes.end();
-  };
-  if (!replaces && !std::ranges::all_of(*present, is_exported))
-    return Error{target.name() +
-                 " has other libraries of functions; --replace overwrites those that have the same names"};
+  for (const std::string& other : replaces ? std::vector<std::string>() : *present) {
+    const Result<std::string> name = FunctionLibraries::name_of(other);
+    const auto would_overwrite = [&](const std::string& code) {
+      const Result<std::string> own = FunctionLibraries::name_of(code);
+      return name && own && *name == *own && code != other;
+    };
+    if (std::ranges::any_of(codes, would_overwrite))
+      return Error{fmt::format("{} has another library '{}'; --replace overwrites it", target.name(),
+                               printable(*name))};
+  }
   if (const std::string conflict = find_function_conflict(codes, *present); !conflict.empty())
     return Error{fmt::format(
         "{} would refuse the functions ({}): remove the library that has this function with FUNCTION DELETE",

@@ -9,7 +9,7 @@
 
 namespace ringhold::transfer {
 
-// Fails if load_libraries() would be refused, or if the server has other libraries and `replaces` is false. It
+// Fails if load_libraries() would be refused, or if it would overwrite other code and `replaces` is false. It
 // changes nothing.
 Result<void> check_libraries(RedisTarget& target, const std::vector<std::string>& codes, bool replaces);
 // Loads the libraries in place of those that have the same names.

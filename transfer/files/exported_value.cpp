@@ -65,7 +65,8 @@ Result<void> check_pairs(const Record& record) {
 
 std::string stream_losses_warning(std::string_view key) {
   return fmt::format(
-      "streams such as \"{}\" lose their idempotent IDs, and entries that XNACK has released go to a "
+      "the server lacks the stream features of Redis 8.8, so streams such as \"{}\" lose their idempotent "
+      "IDs, and entries that XNACK has released go to a "
       "consumer with an empty name",
       printable(key));
 }
@@ -92,15 +93,20 @@ bool ExportedStream::add(std::string_view bytes) {
       if (state_.groups.empty()) return false;
       state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
       return consumer_indexes_.emplace(item->consumer, consumer_indexes_.size()).second;
-    case StreamItem::Kind::kProducerMarks:
+    case StreamItem::Kind::kProducerMarks: {
+      const ProducerMarks& marks = item->producer_marks;
+      state_.producers = {marks.seconds, marks.entries_per_producer_max, marks.added, marks.duplicates};
+      return true;
+    }
     case StreamItem::Kind::kProduced:
-      has_losses_ = true;
+      if (!state_.producers) return false;
+      state_.producers->entries.push_back({std::string(item->producer), std::string(item->rest), id});
       return true;
     case StreamItem::Kind::kPending:
       break;
   }
   if (item->consumer == PendingEntry::kReleased && !state_.groups.empty()) {
-    state_.groups.back().pending.push_back({id, rdb::Pending::kReleased, 0, item->count});
+    state_.groups.back().pending.push_back({id, rdb::Pending::kReleased, item->time, item->count});
     return true;
   }
   const auto consumer = consumer_indexes_.find(item->consumer);
@@ -109,9 +115,12 @@ bool ExportedStream::add(std::string_view bytes) {
   return true;
 }
 
-void ExportedStream::finish(rdb::Writer& out) {
-  for (rdb::Group& group : state_.groups)
-    has_losses_ = group.assign_released_to_unnamed_consumer() || has_losses_;
+void ExportedStream::finish(rdb::Writer& out, bool is_for_redis88) {
+  has_losses_ = !is_for_redis88 && form() == rdb::Form::kStream5;
+  if (has_losses_) {
+    state_.producers.reset();
+    for (rdb::Group& group : state_.groups) group.assign_released_to_unnamed_consumer();
+  }
   writer_.finish(state_, out);
 }
 
@@ -126,14 +135,14 @@ bool ExportedStream::add_entry(const rdb::EntryId& id, std::string_view encoded)
   return true;
 }
 
-bool ExportedValue::add(const Record& record) {
+bool ExportedValue::add(const Record& record, bool is_for_redis88) {
   count += exported_count(record);
   if (record.has_field_deadlines) return add_timed_items(record);
   if (record.type != ValueType::kStream) return export_items(record, body);
   for (const std::string_view item : record.items) {
     if (!stream.add(item)) return false;
   }
-  if (record.is_last) stream.finish(body);
+  if (record.is_last) stream.finish(body, is_for_redis88);
   return true;
 }
 
@@ -164,7 +173,8 @@ Result<std::optional<ExportedValue>> ExportedValues::add(const Record& record) {
   if (Result<void> paired = check_pairs(record); !paired) return paired.error();
   const auto [place, is_new] = incomplete_values_.try_emplace({record.database, std::string(record.key)});
   if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
-  if (!place->second.add(record)) return cannot_export(record.key, "its items are malformed");
+  if (!place->second.add(record, is_for_redis88_))
+    return cannot_export(record.key, "its items are malformed");
   if (!record.is_last) return std::optional<ExportedValue>();
   return std::optional(std::move(incomplete_values_.extract(place).mapped()));
 }

@@ -1,5 +1,5 @@
-// Turns records into values in the encoding of Redis 7.0, for an RDB file or a RESTORE payload. This code
-// does no I/O.
+// Turns records into values in the oldest RDB encoding that can hold them, for an RDB file or a RESTORE
+// payload. This code does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,13 @@
 
 namespace ringhold::transfer {
 
+// Why the server that an export is for cannot hold a key or a library.
+struct Misfit {
+  IncompatibilityKind reason = IncompatibilityKind::kModule;
+  std::string detail;
+  std::string_view remedy;  // What the user can do, other than --skip. It refers to a string literal.
+};
+
 rdb::Type exported_type(ValueType type);
 // Returns the length that precedes a value: the number of bytes in a string, or of elements in a collection.
 std::uint64_t exported_count(const Record& record);
@@ -27,14 +34,15 @@ Error cannot_export(std::string_view key, std::string_view why);
 // Returns the warning for a stream for which ExportedStream::has_losses() is true.
 std::string stream_losses_warning(std::string_view key);
 
-// Collects the items of a stream, and encodes the stream as Redis 7.0 does.
+// Collects the items of a stream, and encodes the stream.
 class ExportedStream {
  public:
   // Adds one encoded StreamItem. Returns false if the item is malformed or out of order.
   bool add(std::string_view bytes);
-  // Writes the stream in the encoding of Redis 7.0. That encoding cannot hold idempotent producers, or
-  // pending entries that XNACK has released. has_losses() then returns true if the stream had either.
-  void finish(rdb::Writer& out);
+  // Writes the stream in form(). Only Redis 8.8 has idempotent producers, and pending entries that XNACK has
+  // released. Unless `is_for_redis88` is true, the stream loses these, and has_losses() then returns true.
+  void finish(rdb::Writer& out, bool is_for_redis88);
+  rdb::Form form() const { return state_.form(); }
   bool has_losses() const { return has_losses_; }
   bool has_unportable_field() const { return writer_.has_unportable_field(); }
 
@@ -53,7 +61,7 @@ class ExportedStream {
 // One key's value, which is assembled from the key's records.
 struct ExportedValue {
   // These two functions add the record's items, and return false if the items are malformed.
-  bool add(const Record& record);
+  bool add(const Record& record, bool is_for_redis88);
   bool add_timed_items(const Record& record);
   // Removes the hash fields that have expired at `now`, and resets `earliest_expiry`, so that the other
   // fields are exported without an expiry.
@@ -72,12 +80,16 @@ struct ExportedValue {
 // size.
 class ExportedValues {
  public:
+  // See ExportedStream::finish().
+  explicit ExportedValues(bool is_for_redis88) : is_for_redis88_(is_for_redis88) {}
+
   // Returns the value if this record completes it.
   Result<std::optional<ExportedValue>> add(const Record& record);
   // Fails if a value still lacks its last record.
   Result<void> check_all_complete() const;
 
  private:
+  bool is_for_redis88_;
   std::map<std::pair<SourceDatabase, std::string>, ExportedValue> incomplete_values_;
 };
 

@@ -9,32 +9,34 @@
 #include "common/formats/crc64.h"
 #include "common/formats/rdb_writer.h"
 #include "dataserver/backup/field_items.h"
-#include "transfer/files/exported_value.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
 constexpr std::size_t kExportPieceBytes = limits::kMiB;
+// Servers begin their files with another field: their version.
+constexpr std::string_view kFirstExportedField = "ctime";
 
 class RdbFileExport final : public RdbExport {
  public:
-  RdbFileExport(Write write, UnixMs created_at, rdb::Dialect dialect, bool drops_field_deadlines)
+  RdbFileExport(Write write, UnixMs created_at, RdbExportOptions options)
       : write_(std::move(write)),
         created_at_(created_at),
-        is_for_valkey_(dialect == rdb::Dialect::kValkey),
-        drops_field_deadlines_(drops_field_deadlines) {
+        options_(std::move(options)),
+        is_for_valkey_(options_.dialect == rdb::Dialect::kValkey),
+        values_(/*is_for_redis88=*/!is_for_valkey_) {
     out_.raw(is_for_valkey_ ? fmt::format("VALKEY{:03}", rdb::kFirstValkeyVersion)
                             : fmt::format("REDIS{:04}", rdb::kVersion));
     out_.opcode(rdb::Opcode::kField);
-    out_.text("ctime");
+    out_.text(kFirstExportedField);
     out_.text(std::to_string(created_at / 1000));
   }
 
   Result<void> take(const Record& record) override {
     INVARIANT(record.database != kOneRedisSource);
     if (!record.is_first || !record.is_last || record.type == ValueType::kStream ||
-        record.has_field_deadlines)
+        record.type == ValueType::kJson || record.has_field_deadlines)
       return take_part(record);
     if (Result<void> paired = check_pairs(record); !paired) return paired;
     if (begin_key(record, exported_count(record)) && !export_items(record, out_))
@@ -65,11 +67,12 @@ class RdbFileExport final : public RdbExport {
       all.append(all.empty() ? "" : ". Also, ").append(text);
     };
     if (first_timed_hash_)
+      add(fmt::format("fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later",
+                      *first_timed_hash_));
+    if (first_newest_stream_)
       add(fmt::format(
-          "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; for Valkey, say "
-          "--format valkey, and for older releases --no-field-deadlines",
-          *first_timed_hash_));
-    if (unportable_streams_ > 0) add(stream_warning());
+          "the stream \"{}\" has idempotent IDs or released entries, so the file needs Redis 8.8 or later",
+          *first_newest_stream_));
     if (first_document_)
       add(fmt::format("the key \"{}\" is a JSON document, so the file needs a server with the JSON module",
                       *first_document_));
@@ -78,14 +81,27 @@ class RdbFileExport final : public RdbExport {
   }
 
  private:
-  std::string stream_warning() const {
-    return fmt::format(
-        "the stream \"{}\"{} has a field of exactly 16378, 2097146 or 268435450 bytes. Redis 7.0 reads it, "
-        "but "
-        "Redis 8.8 and Valkey 9 encode these sizes differently and fail on such a stream: copy it to them "
-        "with XRANGE and XADD",
-        first_unportable_,
-        unportable_streams_ > 1 ? fmt::format(", like {} more,", unportable_streams_ - 1) : "");
+  std::optional<Misfit> misfit_of(const Record& record, const ExportedValue& value) const {
+    // Neither the dialect nor a file's version tells the two kinds of servers apart.
+    if (value.stream.has_unportable_field())
+      return Misfit{IncompatibilityKind::kNotExact,
+                    "it has a field of exactly 16378, 2097146 or 268435450 bytes, and every encoding of that "
+                    "crashes some releases of Redis and Valkey",
+                    "export to a running server, which can then save a file for its own release"};
+    if (options_.dialect) return std::nullopt;
+    if (record.type == ValueType::kJson)
+      return Misfit{IncompatibilityKind::kModule, "it is a JSON document",
+                    "say --format redis or --format valkey if that server has the JSON module"};
+    if (value.earliest_expiry != kNoDeadline)
+      return Misfit{IncompatibilityKind::kFieldDeadlines, "its fields have expiry times",
+                    "say --format redis for Redis 7.4 or later, --format valkey for Valkey 9, "
+                    "--no-field-deadlines to let the fields last for ever"};
+    if (value.stream.form() == rdb::Form::kStream5)
+      return Misfit{IncompatibilityKind::kNotExact,
+                    "it has idempotent IDs, or entries that XNACK has released",
+                    "say --format redis for Redis 8.8 or later, --format valkey for Valkey 9, export to a "
+                    "running server"};
+    return std::nullopt;
   }
 
   Result<void> take_part(const Record& record) {
@@ -93,12 +109,16 @@ class RdbFileExport final : public RdbExport {
     if (!whole) return whole.error();
     if (!*whole) return {};
     ExportedValue& value = **whole;
-    if (drops_field_deadlines_ && value.earliest_expiry != kNoDeadline)
+    if (options_.drops_field_deadlines && value.earliest_expiry != kNoDeadline)
       value.drop_field_deadlines(created_at_);
-    if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
-      first_unportable_ = printable(record.key);
+    if (const std::optional<Misfit> misfit = misfit_of(record, value); misfit && options_.on_misfit) {
+      options_.on_misfit(record, *misfit);
+      return {};
+    }
+    if (value.stream.form() == rdb::Form::kStream5 && !first_newest_stream_)
+      first_newest_stream_ = printable(record.key);
     if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = record.key;
-    if (!begin_key(record, value.count, value.earliest_expiry)) return {};
+    if (!begin_key(record, value.count, value.earliest_expiry, value.stream.form())) return {};
     if (record.has_field_deadlines) return write_fields(value);
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
       out_.raw(value.body.bytes().substr(at, kExportPieceBytes));
@@ -124,7 +144,8 @@ class RdbFileExport final : public RdbExport {
   }
 
   // Writes everything that precedes the items. Returns false for an empty collection, which is not written.
-  bool begin_key(const Record& record, std::uint64_t count, UnixMs earliest_field = kNoDeadline) {
+  bool begin_key(const Record& record, std::uint64_t count, UnixMs earliest_field = kNoDeadline,
+                 rdb::Form stream_form = rdb::Form::kStream2) {
     if (count == 0 && record.type != ValueType::kString) return false;
     if (std::exchange(database_, record.database) != record.database) {
       out_.opcode(rdb::Opcode::kDatabase);
@@ -139,7 +160,7 @@ class RdbFileExport final : public RdbExport {
       out_.length(record.idle_s);
     }
     if (earliest_field == kNoDeadline) {
-      out_.type(exported_type(record.type));
+      record.type == ValueType::kStream ? out_.form(stream_form) : out_.type(exported_type(record.type));
       out_.text(record.key);
       if (record.type != ValueType::kStream && record.type != ValueType::kJson) out_.length(count);
       if (record.type == ValueType::kJson && !first_document_) first_document_ = printable(record.key);
@@ -164,14 +185,13 @@ class RdbFileExport final : public RdbExport {
 
   Write write_;
   UnixMs created_at_;
+  RdbExportOptions options_;
   bool is_for_valkey_;
-  bool drops_field_deadlines_;
   rdb::Writer out_;
   std::uint64_t checksum_ = 0;                 // The checksum of the bytes flushed so far.
   SourceDatabase database_ = kOneRedisSource;  // Initially, no database is selected.
   ExportedValues values_;
-  std::uint64_t unportable_streams_ = 0;
-  std::string first_unportable_;
+  std::optional<std::string> first_newest_stream_;
   std::optional<std::string> first_timed_hash_;
   std::optional<std::string> first_document_;
   std::optional<std::string> first_lossy_stream_;
@@ -179,9 +199,13 @@ class RdbFileExport final : public RdbExport {
 
 }  // namespace
 
-std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at, rdb::Dialect dialect,
-                                           bool drops_field_deadlines) {
-  return std::make_unique<RdbFileExport>(std::move(write), created_at, dialect, drops_field_deadlines);
+std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at, RdbExportOptions options) {
+  return std::make_unique<RdbFileExport>(std::move(write), created_at, std::move(options));
+}
+
+bool RdbExport::is_saved_by_server(std::string_view head) {
+  return (head.starts_with("REDIS") || head.starts_with("VALKEY")) &&
+         !head.substr(0, kHeadBytes).ends_with(kFirstExportedField);
 }
 
 }  // namespace ringhold::transfer

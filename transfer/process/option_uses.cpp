@@ -71,8 +71,7 @@ void add_source_uses(const Request& request, std::vector<OptionUse>& uses) {
        {"sentinel-password-file", url.ok() && !url->sentinel_name.empty(), "unless the URL names sentinels"},
        {"source-user", request.source_password.has_value(), "without a password for the source"},
        {"target-user", request.source_password.has_value(), "without a password for the target"},
-       {"target-user target-password-file skip", url.ok() || !is_export,
-        "unless the target is a running Redis"},
+       {"target-user target-password-file", url.ok() || !is_export, "unless the target is a running Redis"},
        {"format", !url.ok(), "when the target is a running Redis"}});
 }
 

@@ -18,7 +18,7 @@
 #include "transfer/archive/archive_source.h"
 #include "transfer/base/times.h"
 #include "transfer/process/option_uses.h"
-#include "transfer/redis/redis_source.h"
+#include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
 
@@ -314,15 +314,17 @@ class Parser {
     line_.flag("replace", replace_,
                "Overwrite the file, or first empty the Redis's databases that are filled");
     line_.flag("again", request_.load.again,
-               "With --replace: overwrite a Redis or file even after --finish has succeeded");
+               "With --replace: overwrite a Redis or file even if it may have newer writes");
     line_.flag("dry-run", request_.load.is_dry_run,
                "Read the keys, say what would happen, and change nothing");
     line_.flag("yes", request_.yes, "Do not ask at a terminal before keys are deleted");
-    line_.each("skip", "Leave out the keys that the Redis cannot hold: module, field-deadlines, too-large",
-               [this](const std::string& text) { return request_.load.selection.add_skipped(text); });
+    line_.each(
+        "skip",
+        "Leave out what the Redis cannot hold: module, field-deadlines, too-large, not-exact, function",
+        [this](const std::string& text) { return request_.load.selection.add_skipped(text); });
     line_.choice("format", request_.format,
                  {{"redis", rdb::Dialect::kRedis}, {"valkey", rdb::Dialect::kValkey}},
-                 "Valkey 9 needs its own format if hash fields have expiry times");
+                 "The server that will load the file; needed for what not every server can hold");
     line_.flag("no-field-deadlines", request_.no_field_deadlines,
                "Leave out the expiry times of hash fields, so that Redis 7.0 loads the file");
     declare_selection();
@@ -464,11 +466,13 @@ class Parser {
     if (has_url()) {
       Result<RedisUrl> url = parse_redis_url(request_.places.front());
       if (!url) return url.error();
+      // In redis://WORD@HOST, the word is the password, as for redis-cli, unless a password is given elsewhere.
+      if (url->has_lone_password && request_.source_user.empty() &&
+          (!source_password_file_.empty() || variable(password_variable())))
+        url->user = std::exchange(url->password, std::nullopt).value_or("");
       if (request_.source_user.empty()) request_.source_user = url->user;
       request_.source_password = std::move(url->password);
       request_.places.front() = url->text;
-      if (request_.verb == Verb::kExport && !request_.abort)
-        request_.load.selection = with_database_of(*url, request_.load.selection);
       for (const Address& address : url->addresses) options_.source_tls.names.push_back(address.host);
     }
     const Result<void> taken =

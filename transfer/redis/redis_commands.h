@@ -14,7 +14,7 @@
 namespace ringhold::transfer {
 
 // A parsed URL of one of these forms:
-// - redis://[USER[:PASSWORD]@]HOST[:PORT], or rediss://... for TLS
+// - redis://[[USER:]PASSWORD@]HOST[:PORT], or rediss://... for TLS
 // - redis+sentinel://HOST[:PORT][,HOST[:PORT]...]/NAME, or rediss+sentinel://... for TLS
 struct RedisUrl {
   std::string text;  // The URL without its user and password.
@@ -24,6 +24,7 @@ struct RedisUrl {
   std::optional<SourceDatabase> database;  // The 3 in redis://HOST/3.
   std::string user;
   std::optional<std::string> password;
+  bool has_lone_password = false;  // True for redis://PASSWORD@HOST, which has no colon.
 };
 bool is_redis_url(std::string_view text);
 // Parses the URL of a Redis. Errors never contain the password.

@@ -226,6 +226,23 @@ Result<void> RedisSource::confirm_by_sentinels() {
   return outcome;
 }
 
+// A sentinel goes on naming the old master for about a second after it has promoted a replica. Its flags are read
+// first, so that a failover which ends in between shows in the address.
+Result<void> RedisSource::check_no_failover() {
+  for (const Address& sentinel : options_.url.addresses) {
+    Result<RedisNode> node = connect(sentinel, /*is_sentinel=*/true);
+    const Result<ReplyValue> state =
+        node ? node->call({"SENTINEL", "MASTER", options_.url.sentinel_name}) : node.error();
+    for (std::size_t i = 0; state && i + 1 < state->elements.size(); i += 2) {
+      const std::string& value = state->elements[i + 1].text;
+      if (state->elements[i].text == "flags" && (value.find("failover_in_progress") != std::string::npos ||
+                                                 value.find("o_down") != std::string::npos))
+        return Error{fmt::format("a failover from {} is going on", address(0).text())};
+    }
+  }
+  return confirm_by_sentinels();
+}
+
 Result<void> RedisSource::confirm_masters() {
   if (!options_.url.sentinel_name.empty()) return confirm_by_sentinels();
   if (!shape_.is_cluster) return {};

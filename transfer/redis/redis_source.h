@@ -86,6 +86,8 @@ class RedisSource {
   void look_for_failover();
   // Asks all sentinels or masters. Returns an error if they disagree, or if a slot is migrating.
   Result<void> confirm_masters();
+  // Fails if a sentinel names another master than discover() has found, or is about to replace that master.
+  Result<void> check_no_failover();
   // Returns an error once any node has shown that slots are migrating. The error is never cleared.
   const std::optional<Error>& resharding() const { return resharding_error_; }
   // Returns each master's stream position after all writes that it has acknowledged. If a node is a replica,

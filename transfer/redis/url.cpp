@@ -46,10 +46,13 @@ std::optional<std::string> without_percent_escapes(std::string_view text) {
 }
 
 Result<void> read_url_user(std::string_view text, RedisUrl& url) {
+  if (text.empty()) return {};
   const std::size_t colon = text.find(':');
-  const std::optional<std::string> user = without_percent_escapes(text.substr(0, colon));
-  if (colon != std::string_view::npos) url.password = without_percent_escapes(text.substr(colon + 1));
-  if (!user || (colon != std::string_view::npos && !url.password))
+  url.has_lone_password = colon == std::string_view::npos;
+  const std::optional<std::string> user =
+      without_percent_escapes(url.has_lone_password ? "" : text.substr(0, colon));
+  url.password = without_percent_escapes(url.has_lone_password ? text : text.substr(colon + 1));
+  if (!user || !url.password)
     return Error{"the user or password in the URL has a % without two hex digits: write it as %25"};
   url.user = *user;
   return {};

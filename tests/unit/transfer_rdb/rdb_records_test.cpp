@@ -81,7 +81,9 @@ Result<RdbSummary> read_at_once(std::string file, RecordSink& sink) {
 }
 
 struct ExportedFile {
-  std::string bytes;
+  std::optional<rdb::Dialect> dialect = rdb::Dialect::kRedis;
+  std::vector<std::string> misfits = {};
+  std::string bytes = {};
   int writes = 0;
   std::unique_ptr<RdbExport> sink = RdbExport::make(
       [this](const std::string& piece) -> Result<void> {
@@ -90,7 +92,10 @@ struct ExportedFile {
         ++writes;
         return {};
       },
-      1700000000000);
+      1700000000000,
+      {.dialect = dialect, .on_misfit = [this](const Record& record, const Misfit& /*misfit*/) {
+         misfits.emplace_back(record.key);
+       }});
 
   Result<void> take(std::string_view key, const WholeValue& value, bool is_first = true,
                     bool is_last = true) {
@@ -170,8 +175,6 @@ TEST_CASE("rdb records: a DUMP payload") {
 TEST_CASE("rdb export: it reads back as the same values, whole or in parts") {
   Collected original;
   REQUIRE(read_at_once(file_with_all_forms(), original).ok());
-  // The streams of Redis 8 have a case of their own.
-  for (const char* key : {"s26", "s27"}) original.values.erase(key);
   original.values["document"] = {.type = ValueType::kJson, .items = {"[1]"}};
   for (const bool is_split : {false, true}) {
     ExportedFile file;
@@ -194,10 +197,10 @@ TEST_CASE("rdb export: it reads back as the same values, whole or in parts") {
   }
 }
 
-TEST_CASE("rdb export: a stream loses its producers, and a released entry stays pending") {
+TEST_CASE("rdb export: for Valkey, a stream loses its producers, and a released entry stays pending") {
   Collected original;
   REQUIRE(read_at_once(file_with_all_forms(), original).ok());
-  ExportedFile file;
+  ExportedFile file{rdb::Dialect::kValkey};
   REQUIRE(file.take("s", original.values["s27"], true, true).ok());
   REQUIRE(file.sink->finish().ok());
   CHECK(file.sink->warning().find("lose their idempotent IDs") != std::string::npos);
@@ -226,7 +229,7 @@ TEST_CASE("rdb export: the parts of large values may be interleaved") {
   CHECK(copy.values["c"] == WholeValue{.items = {"small"}});
 }
 
-TEST_CASE("rdb export: a stream that only some servers can read is named") {
+TEST_CASE("rdb export: a stream that crashes some servers is kept out") {
   for (const std::size_t size : {16377U, 16378U}) {
     ByteBuffer entry;
     entry.append(hex("65 01 01"));
@@ -236,11 +239,25 @@ TEST_CASE("rdb export: a stream that only some servers can read is named") {
     ExportedFile file;
     REQUIRE(file.take("s", stream).ok());
     REQUIRE(file.sink->finish().ok());
-    CHECK(file.sink->warning().starts_with("the stream \"s\" has a field") == (size == 16378));
+    CHECK(file.misfits.size() == (size == 16378 ? 1 : 0));
     Collected copy;
     REQUIRE(read_at_once(file.bytes, copy).ok());
-    CHECK(copy.values["s"] == stream);
+    CHECK((size == 16378 ? copy.values.empty() : copy.values["s"] == stream));
   }
+}
+
+TEST_CASE("rdb export: without a dialect, only what every server has is written") {
+  Collected original;
+  REQUIRE(read_at_once(file_with_all_forms(), original).ok());
+  ExportedFile file{std::nullopt};
+  REQUIRE(file.take("document", {.type = ValueType::kJson, .items = {"[1]"}}).ok());
+  REQUIRE(file.take("newest", original.values["s27"]).ok());
+  REQUIRE(file.take("plain", {.items = {"text"}}).ok());
+  REQUIRE(file.sink->finish().ok());
+  CHECK(file.misfits == Items{"document", "newest"});
+  CHECK(file.sink->warning().empty());
+  CHECK(!RdbExport::is_saved_by_server(file.bytes));
+  CHECK(RdbExport::is_saved_by_server(file_with_all_forms()));
 }
 
 TEST_CASE("rdb export: malformed records are errors") {

@@ -13,7 +13,9 @@ TEST_CASE("a URL gives the host, the database, the user and the password") {
   CHECK(url->database == 3);
   CHECK(url->user == "ann");
   CHECK(url->password == "p@ss/w@rd");
-  CHECK(!parse_redis_url("redis://ann@old")->password);
+  CHECK(parse_redis_url("redis://s%3Acret@old")->password == "s:cret");
+  CHECK(parse_redis_url("redis://secret@old")->user.empty());
+  CHECK(!parse_redis_url("redis://@old")->password);
   CHECK(!parse_redis_url("redis://old/")->database);
 }
 
