@@ -57,8 +57,9 @@ class MemoryLimit {
   // Must be called before a command is executed, and may evict keys. Returns false if the command must be
   // refused.
   bool has_room(const CommandRow& row, std::span<const std::string_view> args, Database database) {
-    const bool is_small_read = row.is_read_only() && args.size() <= limits::kFewElements;
-    return !may_bound(database) || is_small_read || has_room_under_limits(row, args, database);
+    if (args.size() <= limits::kFewElements && (row.is_read_only() || fits_any_request(database)))
+      return true;
+    return !may_bound(database) || has_room_under_limits(row, args, database);
   }
   // Like has_room(), but for a command that is known to add data.
   bool make_room(std::span<const std::string_view> args, Database database);
@@ -75,9 +76,14 @@ class MemoryLimit {
   bool is_full() const;
   bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }
   // Returns true if commands that add data must wait until eviction and freeing have caught up.
-  bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above_limit(); }
+  bool is_overdrawn() const {
+    return store_.used_bytes() > bytes_max_ && bytes_max_ != 0 && is_far_above_limit();
+  }
 
  private:
+  bool fits_any_request(Database database) const {
+    return store_.used_bytes() + limits::kRequestBytesMax < bytes_max_ && !database.is_for_tenants();
+  }
   std::uint64_t unevictable_bytes(const DatabaseFigures& keys) const;
   bool is_far_above_limit() const;
   bool has_room_under_limits(const CommandRow& row, std::span<const std::string_view> args,
