@@ -35,6 +35,7 @@
 #include "dataserver/session/peer_session.h"
 #include "dataserver/session/script_reports.h"
 #include "dataserver/session/server_info.h"
+#include "dataserver/session/server_settings.h"
 #include "dataserver/session/shutdown_command.h"
 #include "dataserver/shard/cache_shard.h"
 #include "dataserver/shard/durable_shard.h"
@@ -62,7 +63,9 @@ class DataServer::Impl final : private AcceptHandler,
     identity_.zone = options_.zone;
     process_.leader_zones = options_.leader_zones;
     if (!options_.name.empty()) identity_.mode = "cluster";
-    add_parameters(process_, options_, shard_, notifications_);
+    process_.settings = &settings_;
+    if (cache_ != nullptr) cache_->on_identity_changed([this] { settings_.refresh(); });
+    add_parameters(process_, options_, shard_);
     process_.config.add(tracked_keys_parameter(forwarder_.router().tracked_keys()));
     process_.config.add(derived_bound_.parameter());
     process_.config.add(process_.acl_log.length_parameter());
@@ -87,6 +90,7 @@ class DataServer::Impl final : private AcceptHandler,
 
   Result<Address> start(const std::function<void(const Result<void>&)>& ready) {
     derived_bound_.start();
+    if (const Result<void> read = settings_.start(); !read) return read.error();
     if (backups_ != nullptr) {
       const Result<void> restored = backups_->restore([this] { return process_.stats.traffic().commands; });
       if (!restored) return restored.error();
@@ -111,6 +115,7 @@ class DataServer::Impl final : private AcceptHandler,
     schedule_tick();
     if (cache_ != nullptr) cache_->follow_clock(/*sends_keys=*/false);
     if (backups_ != nullptr) backups_->begin();
+    settings_.refresh();
     if (topology_.remembered() != nullptr) identity_.mode = "cluster";
     const auto report = [this, ready](const Result<void>& outcome) {
       if (outcome && replica() != nullptr) users_.offer_last_topology(replica()->identity().shard);
@@ -145,6 +150,7 @@ class DataServer::Impl final : private AcceptHandler,
     users_.on_topology_changed();
     shard_.placement().record_users(before);
     shard_.adopt_topology(before);
+    settings_.refresh();
     identity_.mode = "cluster";
     update_role();
     control_.announce_topology(before);
@@ -210,6 +216,7 @@ class DataServer::Impl final : private AcceptHandler,
     for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->report_held();
     if (joiner_ != nullptr) joiner_->tick();
     bootstrap_search_.tick();
+    settings_.tick();
     if (shutdown_command_.discards() && listener_ == nullptr) stop_if_done();
     report_waits();
   }
@@ -224,6 +231,7 @@ class DataServer::Impl final : private AcceptHandler,
     process_.pause.report_waits(waits_, world_.clock.turn_time());
     process_.links.report_waits(waits_);
     users_.report_waits(waits_);
+    settings_.report_waits(waits_);
     if (options_.report_file_waits) options_.report_file_waits(waits_);
     forwarder_.router().report_waits(waits_);
     shard_.work().report_waits(waits_);
@@ -424,6 +432,7 @@ class DataServer::Impl final : private AcceptHandler,
   ReplicaAcks acks_{world_.scheduler, shard_};
   ChannelRegistry channels_{world_, shard_};
   KeyspaceNotifications notifications_{world_.scheduler, shard_, channels_};
+  ServerSettings settings_{world_, options_, shard_, durable_.get(), notifications_};
   KeyTracking tracking_{world_.scheduler, shard_, channels_,
                         [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }};
   CommandMonitor monitor_{world_, shard_, channels_, dispatcher_};

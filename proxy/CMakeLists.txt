@@ -11,8 +11,8 @@ ringhold_library(rh_dashboard SOURCES ${embedded}
 
 ringhold_library(rh_proxy
   SOURCES admin_commands.cpp balancer.cpp cluster_change.cpp control.cpp control_changes.cpp control_leaders.cpp control_members.cpp control_status.cpp
-    file_edits.cpp hidden_file.cpp key_use.cpp proxy.cpp proxy_events.cpp proxy_session.cpp sentinel_commands.cpp sentinel_port.cpp servers_file_keeper.cpp
-    traffic_history.cpp worker.cpp
+    file_edits.cpp hidden_file.cpp key_use.cpp proxy.cpp proxy_events.cpp proxy_session.cpp proxy_settings.cpp sentinel_commands.cpp sentinel_port.cpp
+    servers_file_keeper.cpp traffic_history.cpp worker.cpp
   LINKS rh_users rh_upstream rh_cluster_admin rh_events rh_session rh_reactor
   CODE cold)
 

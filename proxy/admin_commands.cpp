@@ -14,6 +14,7 @@
 #include "cluster/upstream/upstream_metrics.h"
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
+#include "common/process/shard_parameters.h"
 #include "common/process/standalone.h"
 #include "common/resp/error_kinds.h"
 #include "proxy/worker.h"
@@ -90,6 +91,8 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
       // Other programs match the error's text before the semicolon, so do not change that text.
       return replies_.error(fmt::format(
           "ERR '{}' is not available here; `ringhold backup DIR` backs up the cluster", row.name));
+    case CommandId::kConfigSet:
+      return configure(row, args);
     case CommandId::kEvents:
       return answer_events(row, args);
     case CommandId::kReady:
@@ -348,11 +351,28 @@ void ProxyAdminCommands::answer_from_worker_reports(const DeferredCommand& defer
     }
   }
   if (configure_leader_zones(deferred, context.effects.config_changes)) return;
-  if (!configure_shards(deferred, context.effects.config_changes)) answer(deferred, out.view());
+  if (!configure_leaders(deferred)) answer(deferred, out.view());
 }
 
-// Sends a CONFIG SET of leader-zones to all replicas, and then sends the command's other settings to the
-// leaders. Returns false, and does nothing, if leader-zones is not among the changes.
+// The parameters of this process change only after those of the cluster, so that a refusal changes nothing.
+void ProxyAdminCommands::configure(const CommandRow& row, Args args) {
+  const SettingValues values = shard_settings_in(worker_.config(), args.subspan(2));
+  if (values.empty()) return gather_and_answer(defer_command(row, args));
+  replies_.hold();
+  const auto go_on = [this, deferred = defer_command(row, args), values](const SettingsOutcome& outcome) {
+    if (outcome.error.empty()) {
+      gather_and_answer(deferred);
+    } else if (outcome.needs_upgrade && are_safe_at_single_servers(values)) {
+      gather_and_answer({deferred.row, deferred.args, deferred.ticket, nullptr, values});
+    } else {
+      answer(deferred, fmt::format("-{}\r\n", escape_controls(outcome.error)));
+    }
+    replies_.release();
+  };
+  worker_.host().post_settings_change(worker_, values, guard_.wrap(go_on));
+}
+
+// Sends a CONFIG SET of leader-zones to all replicas, and then calls configure_leaders(). Returns false, and does nothing, if leader-zones is not among the changes.
 bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
                                                 const std::vector<ConfigPair>& changes) {
   const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {
@@ -360,8 +380,8 @@ bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
   });
   if (zones == changes.end()) return false;
   replies_.hold();
-  const auto go_on = [this, deferred, changes](const Result<std::string>& outcome) {
-    if (!outcome || !configure_shards(deferred, changes)) {
+  const auto go_on = [this, deferred](const Result<std::string>& outcome) {
+    if (!outcome || !configure_leaders(deferred)) {
       ByteBuffer out;
       ReplyWriter writer(out, client_.version);
       outcome ? writer.ok() : writer.error("ERR " + outcome.error().message);
@@ -373,18 +393,18 @@ bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
   return true;
 }
 
-// Sends the changes of CONFIG SET that concern data servers, whose answer becomes the reply. Returns false if
-// there are no such changes.
-bool ProxyAdminCommands::configure_shards(const DeferredCommand& deferred,
-                                          const std::vector<ConfigPair>& changes) {
-  const CommandRow& row = command_row(CommandId::kSetParameters);
-  const std::size_t shards = worker_.topology() == nullptr ? 1 : worker_.topology()->shards.size();
-  std::vector<std::string> words = {std::string(row.name)};
-  for (const auto& [name, value] : changes) {
-    if (auto part = worker_.config().for_shards(name, value, shards))
-      words.insert(words.end(), {name, *part});
+// Sends DeferredCommand::for_leaders to the leaders, whose answer becomes the reply. Returns false if it is
+// empty.
+bool ProxyAdminCommands::configure_leaders(const DeferredCommand& deferred) {
+  if (deferred.for_leaders.empty()) return false;
+  worker_.settings().record(deferred.for_leaders);
+  for (const auto& worker : worker_.host().workers()) {
+    if (worker.get() != &worker_)
+      worker->post([&worker = *worker, values = deferred.for_leaders] { worker.settings().record(values); });
   }
-  if (words.size() == 1) return false;
+  const CommandRow& row = command_row(CommandId::kSetParameters);
+  std::vector<std::string> words = {std::string(row.name)};
+  for (const auto& [name, value] : deferred.for_leaders) words.insert(words.end(), {name, value});
   cluster_.submit_admin(row, views(words), std::nullopt, deferred.ticket);
   return true;
 }

@@ -6,6 +6,7 @@
 #include "cluster/admin/cluster_commands.h"
 #include "cluster/upstream/cluster_client.h"
 #include "common/base/guard.h"
+#include "common/base/setting_values.h"
 #include "common/process/server_commands.h"
 #include "proxy/cluster_change.h"
 
@@ -28,6 +29,8 @@ class ProxyAdminCommands {
     std::vector<std::string> args;
     Ticket ticket;
     std::shared_ptr<const ClusterStatus> status;  // The control loop's answer, which all workers share.
+    // The values of a CONFIG SET that the cluster cannot store yet, and that go to the leaders instead.
+    SettingValues for_leaders = {};
   };
   DeferredCommand defer_command(const CommandRow& row, Args args) {
     return {row, {args.begin(), args.end()}, replies_.defer(), nullptr};
@@ -47,8 +50,9 @@ class ProxyAdminCommands {
   // Collects the statistics of all worker threads, and then answers the command.
   void gather_and_answer(const DeferredCommand& deferred);
   void answer_from_worker_reports(const DeferredCommand& deferred, const WorkerReport& workers);
+  void configure(const CommandRow& row, Args args);
   bool configure_leader_zones(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
-  bool configure_shards(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
+  bool configure_leaders(const DeferredCommand& deferred);
 
   Worker& worker_;
   ClientState& client_;

@@ -19,6 +19,7 @@
 #include "cluster/control/reconciler.h"
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/peer_link.h"
+#include "cluster/users/settings_publisher.h"
 #include "cluster/users/user_keeper.h"
 #include "common/base/guard.h"
 #include "common/process/server_commands.h"
@@ -62,6 +63,7 @@ class Control final : private PeerLinkHandler {
   using ChangeDone = FileEdits::Done;
   void change(const ClusterChange& change, ChangeDone done);
   UserKeeper& users() { return users_; }
+  SettingsPublisher& settings() { return settings_; }
   // Null if the proxy keeps none. From any thread.
   ProxyEvents* events() const { return events_.get(); }
   // Call it every limits::kPingInterval.
@@ -190,6 +192,7 @@ class Control final : private PeerLinkHandler {
   TopologyHolder topology_;
   const std::unique_ptr<ProxyEvents> events_;
   UserKeeper users_;
+  SettingsPublisher settings_{world_, topology_};
   control::Reconciler reconciler_;
   FileEdits edits_;
   Balancer balancer_{world_.scheduler, reconciler_, topology_};

@@ -201,6 +201,7 @@ class Proxy::Impl final : private WorkerHost {
   void report_waits() {
     control_.review_servers();
     control_.report_waits(waits_);
+    control_.settings().report_waits(waits_);
     if (options_.report_file_waits) options_.report_file_waits(waits_);
     wait_watch_.update(workers_.size(), world_.clock.turn_time(), waits_.take());
     waits_timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
@@ -271,6 +272,15 @@ class Proxy::Impl final : private WorkerHost {
     };
     world_.scheduler.post(
         [this, command = std::move(command), done] { control_.users().change(command, done); });
+  }
+  void post_settings_change(Worker& asker, const SettingValues& values,
+                            SettingsPublisher::Done answer) override {
+    const auto done = [this, &asker, answer = std::move(answer)](const SettingsOutcome& outcome) {
+      const auto reply = [&asker, answer, outcome] { asker.post([answer, outcome] { answer(outcome); }); };
+      // CONFIG GET and INFO show what the leaders report.
+      control_.refresh_figures([this, reply] { after_workers(0, reply); });
+    };
+    world_.scheduler.post([this, values, done] { control_.settings().publish({values}, done); });
   }
   // A data server sends its events before it answers a numbered ping.
   void post_events_request(Worker& asker, const events::EventQuery& query,

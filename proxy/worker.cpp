@@ -2,9 +2,8 @@
 
 #include <utility>
 
-#include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
-#include "common/base/text.h"
+#include "common/process/shard_parameters.h"
 #include "common/reactor/beat.h"
 #include "common/session/client_tracker.h"
 #include "proxy/proxy_session.h"
@@ -34,6 +33,10 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
     if (!users_.users_timeout() && has_topology_with_users() &&
         (before == nullptr || before->users != topology()->users))
       take_users_of_topology(/*are_first=*/false);
+    if (before != nullptr && before->settings != topology()->settings) {
+      memory_raised_until_ =
+          may_give_room(*before, *topology()) ? world_.clock.turn_time() + limits::kPingInterval : MonoTime();
+    }
     router_.on_topology_changed();
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
     host_.post_topology(topology_.current());
@@ -106,11 +109,12 @@ void Worker::report_waits() {
 
 void Worker::add_parameters() {
   add_common_parameters(config_, slowlog_);
-  add_shard_parameters(config_);
+  add_shard_parameters(config_, [this](const std::string& name) {
+    return settings_.get(name, topology().get(), host_.cluster_figures());
+  });
   config_.add(users_.log().length_parameter());
   config_.add(tracked_keys_parameter(router_.tracked_keys()));
   config_.add(config_fixed("maxclients", [this] { return std::to_string(options_.connections_max); }));
-  add_memory_parameters();
   // Only the data servers keep it: see ProxyAdminCommands::configure_leader_zones.
   config_.add(config_leader_zones([this] { return host_.cluster_figures().leader_zones; },
                                   [](const LeaderZones& /*zones*/) {}));
@@ -118,44 +122,6 @@ void Worker::add_parameters() {
       "proto-max-bulk-len", [this] { return bulk_bytes_max_; },
       [this](std::uint64_t bytes) { bulk_bytes_max_ = bytes; },
       {.min = limits::kMiB, .max = limits::kBulkBytesMax}));
-}
-
-// The data servers have these, and report them some time after they were set.
-void Worker::add_memory_parameters() {
-  const auto is_recent = [this](std::optional<MonoTime> at) {
-    return at && world_.clock.turn_time() - *at < 4 * limits::kPingInterval;
-  };
-  ConfigParameter memory = config_memory(
-      "maxmemory",
-      [this, is_recent] {
-        const std::uint64_t reported = host_.cluster_figures().max_memory;
-        // The part of each shard is rounded up.
-        const std::size_t shards = topology() == nullptr ? 1 : topology()->shards.size();
-        const bool is_reported = reported >= max_memory_.value && reported - max_memory_.value < shards;
-        return is_recent(max_memory_.at) || is_reported ? max_memory_.value : reported;
-      },
-      [this](std::uint64_t bytes) {
-        const bool is_raised = bytes == 0 || (max_memory_.value != 0 && bytes > max_memory_.value);
-        memory_raised_until_ = is_raised ? world_.clock.turn_time() + limits::kPingInterval : MonoTime();
-        max_memory_ = {bytes, world_.clock.turn_time()};
-      });
-  memory.is_of_shards = true;
-  memory.part = [](std::string_view value, std::size_t shards) {
-    return std::to_string((parse_size(value).value() + shards - 1) / shards);
-  };
-  config_.add(std::move(memory));
-  ConfigParameter policy = config_choice(
-      "maxmemory-policy", {kEvictionPolicyNames.begin(), kEvictionPolicyNames.end()},
-      [this, is_recent] {
-        const std::string reported = host_.cluster_figures().eviction;
-        if (is_recent(eviction_.at)) return eviction_.value;
-        return reported.empty() ? std::string("noeviction") : reported;
-      },
-      [this](std::string_view word) {
-        eviction_ = {std::string(word), world_.clock.turn_time()};
-      });
-  policy.is_of_shards = true;
-  config_.add(std::move(policy));
 }
 
 void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database,

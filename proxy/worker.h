@@ -16,6 +16,7 @@
 #include "cluster/events/event_reply.h"
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/router.h"
+#include "cluster/users/settings_publisher.h"
 #include "cluster/users/user_keeper.h"
 #include "common/process/config_table.h"
 #include "common/process/server_commands.h"
@@ -27,6 +28,7 @@
 #include "proxy/cluster_change.h"
 #include "proxy/one_at_a_time.h"
 #include "proxy/proxy.h"
+#include "proxy/proxy_settings.h"
 #include "proxy/sentinel_port.h"
 #include "proxy/traffic_history.h"
 
@@ -61,6 +63,9 @@ class WorkerHost {
   // See UserKeeper::change; `answer` is called on `asker`'s loop, when all workers have the new users.
   virtual void post_users_change(Worker& asker, std::shared_ptr<const UsersCommand> command,
                                  std::function<void(const std::string& reply)> answer) = 0;
+  // See SettingsPublisher; `answer` is called on `asker`'s loop, when all workers have the new settings.
+  virtual void post_settings_change(Worker& asker, const SettingValues& values,
+                                    SettingsPublisher::Done answer) = 0;
   // `answer` is called on `asker`'s loop, with the reply's JSON.
   virtual void post_events_request(Worker& asker, const events::EventQuery& query,
                                    std::function<void(const std::string&)> answer) = 0;
@@ -126,6 +131,7 @@ class Worker final : private SessionOwner {
   // Whether a shard's report that it is full may be from before a CONFIG SET that gave it more memory.
   bool has_just_raised_memory() const { return world_.clock.turn_time() < memory_raised_until_; }
   ConfigTable& config() { return config_; }
+  ProxySettings& settings() { return settings_; }
   const UserDirectory& users() const { return users_; }
   const ProxyOptions& options() const { return options_; }
   const TopologyPtr& topology() const { return topology_.current(); }
@@ -160,7 +166,6 @@ class Worker final : private SessionOwner {
   void replace_users(acl::UserSetPtr users, bool are_first);
   void take_users_of_topology(bool are_first);
   void add_parameters();
-  void add_memory_parameters();
   void sample();
   void report_waits();
 
@@ -182,15 +187,8 @@ class Worker final : private SessionOwner {
   ServerIdentity identity_{.mode = "standalone", .kind = "proxy"};
   ServerIdentity replica_identity_{.mode = "standalone", .kind = "proxy", .role = "replica"};
   std::uint64_t bulk_bytes_max_ = limits::kBulkBytesMax;
-  // Parameters of the data servers, as last set through this proxy.
-  template <typename T>
-  struct Set {
-    T value{};
-    std::optional<MonoTime> at;  // none: it was not
-  };
-  Set<std::uint64_t> max_memory_;
+  ProxySettings settings_;
   MonoTime memory_raised_until_{};
-  Set<std::string> eviction_;
   std::vector<std::unique_ptr<ClientPort>> client_ports_;
   HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
     accept(std::move(stream), *options_.health_addr, {}, pages);

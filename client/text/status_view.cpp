@@ -317,6 +317,16 @@ std::string warnings_text(const Json& status, const StatusStyle& style) {
   return text.empty() ? "" : "\n" + text;
 }
 
+std::string settings_text(const std::vector<Json>& settings, const StatusStyle& style) {
+  std::string text;
+  for (const Json& one : settings) {
+    const std::string shard = text_of(one, "shard");
+    text += fmt::format("{}{} '{}'{}", text.empty() ? "" : ", ", text_of(one, "name"), text_of(one, "value"),
+                        shard.empty() ? "" : " at shard " + shard);
+  }
+  return text.empty() ? "" : "\n" + fitted("set by CONFIG SET: " + text, style.columns) + "\n";
+}
+
 // Describes an edit of servers.json that the cluster has not applied.
 std::string pending_text(const Json& pending, const StatusStyle& style) {
   if (!pending.is_object()) return "";
@@ -354,6 +364,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   for (const Json& job : list_of(status, "jobs")) out += job_text(job, style);
   if (const auto revision = number_of(status, "revision"))
     out += fmt::format("\nservers.json: revision {:.0f}\n", *revision);
+  out += settings_text(list_of(status, "settings"), style);
   out += failovers_text(shards, style);
   out += clock_ahead_text(shards, style);
   out += differences_text(shards, style);

@@ -212,6 +212,24 @@ Json backup_json(const std::vector<ShardStatus>& shards) {
   return json;
 }
 
+// A shard's "default" is listed only where it overrides a value of the cluster.
+Json settings_json(const ClusterStatus& status) {
+  const ClusterSettings& settings = status.settings;
+  Json list = Json::array();
+  for (const auto& [name, value] : settings.values) {
+    if (value != kDefaultSetting) list.push_back({{"name", name}, {"value", value}});
+  }
+  for (const ShardStatus& shard : status.shards) {
+    const auto own = settings.of_shards.find(shard.name);
+    if (own == settings.of_shards.end()) continue;
+    for (const auto& [name, value] : own->second) {
+      if (value != kDefaultSetting || find_setting(settings.values, name) != nullptr)
+        list.push_back({{"name", name}, {"value", value}, {"shard", shard.name}});
+    }
+  }
+  return list;
+}
+
 Json job_json(const JobStatus& job) {
   return {{"title", job.title}, {"phase", job.phase}, {"error", job.error}};
 }
@@ -271,6 +289,7 @@ ClusterStatus status_of_topology(const Topology* topology) {
   status.authority = topology->authority;
   status.paused = topology->paused;
   status.revision = topology->revision;
+  status.settings = topology->settings;
   for (const Shard& shard : topology->shards) {
     ShardStatus entry;
     entry.name = shard.name;
@@ -317,6 +336,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"behind", behind_json(status.behind)},
                    {"warnings", warnings_json(status)}};
   if (status.lone_cache) document["lone_cache"] = shard_json(*status.lone_cache);
+  if (!status.settings.empty()) document["settings"] = settings_json(status);
   if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
   if (status.flushes != FlushStats{}) document["flushes"] = flushes_json(status.flushes);

@@ -199,6 +199,7 @@ struct ClusterStatus {
   std::optional<PendingEdit> pending;
   std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
   std::uint64_t revision = 0;
+  ClusterSettings settings;
   std::string users_warning;                         // about --acl-file; empty: none
   LeftOutUsers missing_users = LeftOutUsers::kNone;  // see still_left_out()
   std::vector<TenantStatus> tenants;

@@ -139,6 +139,14 @@ bool may_have_forgotten(const Decider& decider) {
   return !decider.has_decided && !decider.self.keeps_log;
 }
 
+Topology next_with_same_shards(const Decider& decider) {
+  Topology next = *decider.topology;
+  next.edited = decider.topology->edited_at();  // edits of servers.json that are under way stay valid
+  ++next.version.epoch.value;
+  if (may_have_forgotten(decider)) ++next.version.generation;
+  return next;
+}
+
 Decision succeed(const Decider& decider, const EditMessage& edit, const ServersFile& file, Rng& rng) {
   const Topology& current = *decider.topology;
   if (std::string why = why_revision_refused(current, file); !why.empty())
@@ -183,11 +191,26 @@ Decision decide_users(const Decider& decider, std::string_view change) {
   const std::optional<std::string_view> users = users_after_change(change, current.users);
   if (!users) return Answer{EditStatus::kConflict, "the users have changed"};
   if (*users == current.users) return Answer{};
-  Topology next = current;
-  next.edited = current.edited_at();  // edits of servers.json that are under way stay valid
-  ++next.version.epoch.value;
-  if (may_have_forgotten(decider)) ++next.version.generation;
+  Topology next = next_with_same_shards(decider);
   set_users(next, std::string(*users));
+  return Succeed{std::move(next)};
+}
+
+Decision decide_settings(const Decider& decider, std::string_view encoded) {
+  if (!is_of_authority(decider))
+    return Answer{EditStatus::kNotReady, "its shard does not decide the topology"};
+  const Topology& current = *decider.topology;
+  if (current.databases.empty())
+    return Answer{EditStatus::kNotReady, "not all servers have been upgraded yet"};
+  Result<ClusterSettings> settings = ClusterSettings::decode(encoded);
+  if (!settings) return Answer{EditStatus::kRefused, settings.error().message};
+  // A change that is sent again finds its own result.
+  if (*settings == current.settings) return Answer{};
+  if (settings->change != current.settings.change + 1)
+    return Answer{EditStatus::kConflict, "the settings have changed"};
+  Topology next = next_with_same_shards(decider);
+  next.settings = std::move(*settings);
+  fit_settings_to_shards(next, current);  // The sender may not have known of the last edit.
   return Succeed{std::move(next)};
 }
 

@@ -45,6 +45,8 @@ Decision decide(const Decider& decider, const EditMessage& edit, Rng& rng);
 
 // For EditAsk::kUsers.
 Decision decide_users(const Decider& decider, std::string_view change);
+// For EditAsk::kSettings.
+Decision decide_settings(const Decider& decider, std::string_view encoded);
 
 // Whether the server belongs to the authority of its topology.
 bool is_of_authority(const Decider& decider);

@@ -62,7 +62,7 @@ void write_topology(ByteBuffer& out, const TopologyMessage& message) {
 
 bool has_payload(const EditMessage& message) {
   return message.ask == EditAsk::kHandOver || message.ask == EditAsk::kArrival ||
-         message.ask == EditAsk::kUsers;
+         message.ask == EditAsk::kUsers || message.ask == EditAsk::kSettings;
 }
 
 }  // namespace
@@ -508,7 +508,7 @@ bool read_message(std::string_view body, EditMessage& message) {
     founder.replica = in.id();
   }
   // An `ask` of a later release is read as an edit. Such a message lists no servers, so it is refused.
-  if (in.left() > 0 && read_enum(in, EditAsk::kUsers, message.ask))
+  if (in.left() > 0 && read_enum(in, EditAsk::kSettings, message.ask))
     (has_payload(message) ? message.payload : message.servers) = in.bytes();
   if (message.ask != EditAsk::kMovingEdit) return in.ok();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) message.caches.emplace_back(in.bytes());
@@ -539,7 +539,7 @@ bool read_message(std::string_view body, EditResultMessage& message) {
   message.request = in.varint();
   if (!read_enum(in, EditStatus::kNotReady, message.status)) return false;
   message.message = in.bytes();
-  if (in.left() > 0) read_enum(in, EditAsk::kUsers, message.ask);
+  if (in.left() > 0) read_enum(in, EditAsk::kSettings, message.ask);
   message.level = read_level(in);
   return in.ok();
 }

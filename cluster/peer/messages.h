@@ -423,6 +423,10 @@ enum class EditAsk : std::uint8_t {
   // From kLevelOfUsers on. To the shard that decides: `payload` is from encode_users_change. Without one, any
   // shard answers kApplied once its replicas and callers support users.
   kUsers = 7,
+  // From kLevelOfClusterSettings on. To the shard that decides: `payload` is from ClusterSettings::encode, and is
+  // accepted if its number follows the present one. Without one, any shard answers kApplied once it has stored
+  // the topology `expected`.
+  kSettings = 8,
 };
 
 // An operator's edit of servers.json: "if the topology is still `expected`, make it say this".
@@ -436,7 +440,7 @@ struct EditMessage {
   // that bring their keys to a new address or a new cluster.
   std::vector<ShardFounder> founders;
   EditAsk ask = EditAsk::kEdit;
-  std::string_view payload = {};  // of kHandOver, kArrival and kUsers, which have no servers
+  std::string_view payload = {};  // of kHandOver and the later asks, which have no servers
   // For kMovingEdit: as in ShardNews, and whether slots are to go on moving.
   std::vector<std::string> caches = {};
   std::string forgotten = {};

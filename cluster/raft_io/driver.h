@@ -81,6 +81,7 @@ struct DriverOptions {
   ReleaseLevel level = kOwnLevel;    // what this replica supports, and tells others
   Identity identity;                 // of a new replica; otherwise it must match the one on disk
   StepObserver* observer = nullptr;  // outlives the driver
+  ReplicaNotes* notes = nullptr;     // outlives the driver; may be null
 };
 
 // What became of a proposal.

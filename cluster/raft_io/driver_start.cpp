@@ -125,6 +125,7 @@ void Driver::begin(raft::Recovered recovered) {
   TransportOptions transport;
   transport.identity = {identity.cluster, identity.shard, identity.replica, options_.level, log_level_};
   transport.address = options_.address;
+  transport.notes = options_.notes;
   transport_ = std::make_unique<Transport>(world_, transport, static_cast<TransportHandler&>(*this));
   raft::CoreOptions core;
   core.self = identity.replica;

@@ -73,12 +73,16 @@ bool read_message(std::string_view body, RaftWelcome& message) {
 
 void write_message(ByteBuffer& out, const RaftPing& message) {
   const FrameWriter frame(out, static_cast<std::uint8_t>(PeerMessage::kRaftPing));
-  WireWriter(out).u8(message.wanted ? 1 : 0);
+  WireWriter writer(out);
+  writer.u8(message.wanted ? 1 : 0);
+  if (!message.note.empty()) writer.bytes(message.note);
 }
 
 bool read_message(std::string_view body, RaftPing& message) {
   WireReader in(body);
-  return read_flag(in, message.wanted) && in.ok();
+  if (!read_flag(in, message.wanted)) return false;
+  message.note = in.left() > 0 ? in.bytes() : std::string_view();
+  return in.ok();
 }
 
 void write_message(ByteBuffer& out, const RaftPong& message) {

@@ -50,6 +50,7 @@ struct RaftHello {
 // RaftPong.
 struct RaftPing {
   bool wanted = true;
+  std::string note = {};  // See ReplicaNotes. Releases before 0.5.0 send none.
 };
 // A replica that has lately connected from a new IP address.
 struct MovedReplica {

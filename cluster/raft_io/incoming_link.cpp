@@ -72,6 +72,7 @@ bool IncomingLink::handle_ping(const Frame& frame) {
   write_message(stream_->output(), RaftPong{world_.clock.wall_ms() + in_turn / std::chrono::milliseconds(1),
                                             host_->moved_replicas()});
   if (std::exchange(hello_.wanted, ping.wanted) != ping.wanted) host_->on_wanted_changed(*this);
+  if (host_ != nullptr && hello_.channel == Channel::kSmall) host_->on_note(hello_.from, ping.note);
   return true;
 }
 

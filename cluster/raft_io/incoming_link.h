@@ -30,6 +30,8 @@ class IncomingLinkHost {
   // A message from the replica that opened the link. The host may retire the link during this call.
   virtual void on_incoming_message(raft::Message message) = 0;
   virtual std::vector<MovedReplica> moved_replicas() const { return {}; }
+  // Called for each ping of Channel::kSmall. See ReplicaNotes.
+  virtual void on_note(raft::ReplicaId /*from*/, const std::string& /*note*/) {}
   // hello().wanted has changed.
   virtual void on_wanted_changed(IncomingLink& link) = 0;
   // The link was refused and is closing. For the log.

@@ -39,7 +39,8 @@ void OutgoingLink::ping() {
   said_wanted_ = wanted_;
   pinged_at_ = world_.clock.turn_time();
   ++pings_;
-  write_message(stream_->output(), RaftPing{wanted_});
+  const bool has_note = options_.channel == Channel::kSmall && host_ != nullptr;
+  write_message(stream_->output(), RaftPing{wanted_, has_note ? host_->own_note() : ""});
   stream_->flush();
 }
 

@@ -30,6 +30,8 @@ class OutgoingLinkHost {
   virtual ~OutgoingLinkHost() = default;
   // This replica's present identity.
   virtual RaftIdentity identity() const = 0;
+  // See ReplicaNotes.
+  virtual std::string own_note() const { return {}; }
   // See TransportHandler.
   virtual std::optional<raft::Message> sign_of_life(raft::ReplicaId peer) const = 0;
   // Messages given to send() may have been lost: the link has gone down, or can send again after dropping
@@ -71,6 +73,8 @@ class OutgoingLink final : private StreamHandler {
   }
   // Whether the other replica is a member. If not, it only gets answers.
   void set_wanted(bool wanted);
+  // Sends a ping now, with the host's note. Precondition: up().
+  void ping();
   // Drops the present connection, if any, and connects to the first address.
   void redial();
   // The replica is known to be alive: a link that waits to reconnect tries now.
@@ -100,7 +104,6 @@ class OutgoingLink final : private StreamHandler {
   void handle_welcome(std::string_view body);
   void write_waiting();
   void report_dropped();
-  void ping();
   void handle_pong(const RaftPong& pong);
   // Drops the connection.
   void fail(const std::string& reason);

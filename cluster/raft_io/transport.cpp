@@ -12,9 +12,17 @@
 namespace ringhold::raft_io {
 
 Transport::Transport(World world, TransportOptions options, TransportHandler& handler)
-    : world_(world), options_(std::move(options)), handler_(handler) {}
+    : world_(world), options_(std::move(options)), handler_(handler) {
+  if (options_.notes == nullptr) return;
+  options_.notes->announce = [this] {
+    for (const auto& [id, peer] : peers_) {
+      if (OutgoingLink& link = *peer.links[static_cast<std::size_t>(Channel::kSmall)]; link.up()) link.ping();
+    }
+  };
+}
 
 Transport::~Transport() {
+  if (options_.notes != nullptr) options_.notes->announce = nullptr;
   for (auto& [id, peer] : peers_) {
     for (auto& link : peer.links) retire(std::move(link));
   }
@@ -55,6 +63,7 @@ void Transport::set_peers(const std::vector<PeerAddress>& peers) {
     gone.push_back(id);
   }
   for (const raft::ReplicaId& id : gone) remove_if_forgotten(id);
+  update_notes();
 }
 
 Transport::Peer& Transport::add(raft::ReplicaId id) {
@@ -157,6 +166,26 @@ std::vector<Sighting> Transport::sightings() const {
   for (const MovedReplica& replica : moved_replicas())
     sightings.push_back({peers_.at(replica.id).address, replica.ip});
   return sightings;
+}
+
+// --- Notes ---
+
+void Transport::on_note(raft::ReplicaId from, const std::string& note) {
+  const auto found = peers_.find(from);
+  if (found == peers_.end() || found->second.note == note) return;
+  found->second.note = note;
+  update_notes();
+}
+
+void Transport::update_notes() {
+  if (options_.notes == nullptr) return;
+  std::map<raft::ReplicaId, std::string> notes;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.listed && !peer.note.empty()) notes[id] = peer.note;
+  }
+  if (notes == options_.notes->of_members) return;
+  options_.notes->of_members = std::move(notes);
+  if (options_.notes->on_change) options_.notes->on_change();
 }
 
 // --- Levels ---

@@ -27,6 +27,7 @@
 #include "cluster/raft/messages.h"
 #include "cluster/raft_io/incoming_link.h"
 #include "cluster/raft_io/outgoing_link.h"
+#include "cluster/raft_io/replica_notes.h"
 #include "common/base/limits.h"
 #include "common/reactor/world.h"
 
@@ -42,6 +43,7 @@ struct TransportOptions {
   std::string address;  // where others reach this replica
   // Must exceed the core's largest entry, and its largest chunk of a snapshot, by at least 4 KiB.
   std::size_t frame_bytes_max = limits::kRaftFrameBytesMax;
+  ReplicaNotes* notes = nullptr;  // outlives the transport; may be null
 };
 
 // The first three are called on the loop, from inside the transport's callbacks and never from inside send()
@@ -112,6 +114,7 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
     std::string claimed;               // from its RaftHello
     std::string ip;                    // where it was last seen, if it is listed by name
     std::optional<MonoTime> moved_at;  // when that was news
+    std::string note;                  // see ReplicaNotes
     std::array<std::unique_ptr<OutgoingLink>, 2> links;
   };
 
@@ -119,6 +122,8 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   std::optional<raft::Message> sign_of_life(raft::ReplicaId peer) const override {
     return handler_.sign_of_life(peer);
   }
+  std::string own_note() const override { return options_.notes != nullptr ? options_.notes->own : ""; }
+  void on_note(raft::ReplicaId from, const std::string& note) override;
   void on_messages_lost(OutgoingLink& link) override;
   void on_clock(OutgoingLink& link, UnixMs wall, MonoTime at) override;
   void on_moved(const MovedReplica& replica) override;
@@ -130,6 +135,7 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   void on_incoming_closed(IncomingLink& link) override;
 
   Peer& add(raft::ReplicaId id);
+  void update_notes();
   void remove_if_forgotten(raft::ReplicaId id);
   void set_addresses(raft::ReplicaId id, Peer& peer);
   void note_claim(const RaftHello& hello);

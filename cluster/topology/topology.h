@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "cluster/ring/ring.h"
+#include "cluster/topology/cluster_settings.h"
 #include "cluster/topology/servers_file.h"
 #include "cluster/topology/slot_set.h"
 #include "common/base/ids.h"
@@ -80,6 +81,7 @@ struct Topology {
   std::uint64_t revision = 0;
   // acl::UserSet::encode; empty if no user was ever defined. It needs `databases`.
   std::string users = {};
+  ClusterSettings settings = {};  // They need `databases`.
 
   // The number of units that have an owner: all slots and, unless `databases` is empty, the whole databases.
   std::uint32_t units() const { return kSlotCount + static_cast<std::uint32_t>(databases.size()); }
@@ -123,7 +125,7 @@ Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases = 
 
 // The same for caches that have keys already, which are the `founders` without a replica. Their slots and
 // databases stay with them, and are wanted elsewhere where the file says so. `origin` is the last topology of
-// the cluster that their backups are from, and gives the new one its users. If it is null, there is one such
+// the cluster that their backups are from, and gives the new one its users and settings. If it is null, there is one such
 // cache, and that has all keys. Error: no listed cache has the keys of one of the shards of `origin`.
 Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
                                           const std::vector<ShardFounder>& founders, const Topology* origin);

@@ -106,6 +106,10 @@ class PayloadWriter {
     if (format_ < 6) return;
     number(static_cast<std::uint32_t>(topology.users.size()));
     run(topology.users.data(), topology.users.size());
+    if (format_ < 7) return;
+    const std::string settings = topology.settings.encode();
+    number(static_cast<std::uint32_t>(settings.size()));
+    run(settings.data(), settings.size());
   }
 
  private:
@@ -166,6 +170,13 @@ class PayloadReader {
     const auto generation = number<std::uint64_t>();
     return {generation, Epoch{number<std::uint64_t>()}};
   }
+  ClusterSettings settings() {
+    std::string text(bounded(number<std::uint32_t>(), kSettingsBytesMax, "too many settings"), '\0');
+    run(text.data(), text.size());
+    Result<ClusterSettings> settings = ClusterSettings::decode(text);
+    if (!settings) throw cereal::Exception(settings.error().message);
+    return std::move(*settings);
+  }
   Topology topology() {
     Topology topology;
     run(topology.cluster.bytes.data(), topology.cluster.bytes.size());
@@ -198,6 +209,7 @@ class PayloadReader {
           bounded(number<std::uint32_t>(), limits::kEncodedUsersBytesMax, "too many users"));
       run(topology.users.data(), topology.users.size());
     }
+    if (format_ >= 7) topology.settings = settings();
     if (stream_.peek() != std::istringstream::traits_type::eof()) {
       throw cereal::Exception("bytes after the end");
     }
@@ -249,7 +261,8 @@ std::string seal_topology_payload(std::string_view payload, std::uint32_t format
 
 std::string encode_topology(const Topology& topology) {
   const bool needs_users = !topology.users.empty() || names_tenants(topology.shards);
-  const std::uint32_t format = needs_users                   ? kTopologyFormat
+  const std::uint32_t format = !topology.settings.empty()    ? kTopologyFormat
+                               : needs_users                 ? kTopologyFormatNoSettings
                                : topology.revision != 0      ? kTopologyFormatNoUsers
                                : !topology.databases.empty() ? kTopologyFormatNoRevision
                                : topology.is_at_rest()       ? kTopologyFormatAtRest

@@ -17,6 +17,7 @@
 //             | with flag 1: the shards that they move to, u16 each
 //             | from format 5 on: revision u64
 //             | from format 6 on: the users, length u32 | bytes (common/acl/README.md)
+//             | from format 7 on: the settings, length u32 | bytes (cluster/users/README.md)
 //
 //   shard: name text | id 16 bytes | weight u32 | replicas u32 | for each: host text, port u16
 //          | from format 2 on: founder 16 bytes (zeros: a cache)
@@ -28,7 +29,7 @@
 //
 // A topology is written in the oldest format that can express it: format 3 only once slots have moved with
 // their keys, format 4 once databases have owners, format 5 once it has a revision, format 6 once it has
-// users. A format newer than kTopologyFormat is refused with advice to update.
+// users, format 7 once it has settings. A format newer than kTopologyFormat is refused with advice to update.
 #pragma once
 
 #include <cstdint>
@@ -37,8 +38,9 @@
 
 namespace ringhold {
 
-inline constexpr std::uint32_t kTopologyFormat = 6;             // and those before it, which are read
-inline constexpr std::uint32_t kTopologyFormatNoUsers = 5;      // of one without users
+inline constexpr std::uint32_t kTopologyFormat = 7;             // and those before it, which are read
+inline constexpr std::uint32_t kTopologyFormatNoSettings = 6;   // of one without settings
+inline constexpr std::uint32_t kTopologyFormatNoUsers = 5;      // ... and without users
 inline constexpr std::uint32_t kTopologyFormatNoRevision = 4;   // ... and without a revision
 inline constexpr std::uint32_t kTopologyFormatOneDatabase = 3;  // ... whose databases have no owners
 inline constexpr std::uint32_t kTopologyFormatAtRest = 2;       // ... and whose slots never moved

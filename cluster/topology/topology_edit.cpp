@@ -342,6 +342,8 @@ Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
     if (!owners) return owners.error();
     present = std::move(*owners);
     first.users = origin->users;
+    first.settings = origin->settings;
+    fit_settings_to_shards(first, *origin);
   }
   // A cache that has run alone may have keys anywhere.
   if (holders.size() == 1) present.assign(present.size(), holders.front());
@@ -382,6 +384,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   next.paused = current.paused;
   next.revision = revision;
   next.users = current.users;
+  next.settings = current.settings;
   for (const ShardSpec& spec : file.servers) {
     const Shard* same = current.find_shard(spec.name);
     next.shards.push_back({spec.name, same == nullptr ? draw_id(rng) : same->id, spec.weight, spec.replicas,
@@ -396,6 +399,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   deal_databases(next);
   keep_in_place(current, keepers, next);
   next.authority = choose_authority(current, next, news);
+  fit_settings_to_shards(next, current);
   return next;
 }
 

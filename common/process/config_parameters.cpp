@@ -36,7 +36,6 @@ constexpr RememberedInteger kRememberedIntegers[] = {
     {"list-compress-depth", 0},
     {"maxmemory-eviction-tenacity", 10, {.min = 0, .max = 100}},
     {"maxmemory-samples", 5, {.min = 1, .max = INT32_MAX}},
-    {"stream-node-max-entries", 100, {.min = 0, .max = INT64_MAX}},
 };
 constexpr std::pair<const char*, std::uint64_t> kRememberedSizes[] = {
     {"hll-sparse-max-bytes", 3000},
@@ -70,25 +69,6 @@ void add_remembered_parameters(ConfigTable& table) {
     table.add(config_bool(name, get, set));
   }
 }
-
-struct ShardParameter {
-  const char* name;
-  const char* old_name;  // before Redis 7; may be null
-  std::int64_t value;
-  IntegerRange range = {};
-};
-constexpr ShardParameter kShardParameters[] = {
-    {"busy-reply-threshold", "lua-time-limit", 5000},
-    {"hash-max-listpack-entries", "hash-max-ziplist-entries", 512},
-    {"hash-max-listpack-value", "hash-max-ziplist-value", 64},
-    {"list-max-listpack-size", "list-max-ziplist-size", -2, kListSizeRange},
-    {"set-max-intset-entries", nullptr, 512},
-    {"set-max-listpack-entries", "set-max-ziplist-entries", 128},
-    {"set-max-listpack-value", "set-max-ziplist-value", 64},
-    {"tenant-script-time-limit", nullptr, 5000, kScriptTimeRange},
-    {"zset-max-listpack-entries", "zset-max-ziplist-entries", 128},
-    {"zset-max-listpack-value", "zset-max-ziplist-value", 64},
-};
 
 // As Redis shows it: classes in its order, all of them as A, then K, E and m.
 std::string key_event_classes(std::string_view letters) {
@@ -127,22 +107,6 @@ ConfigParameter config_leader_zones(std::function<std::string()> get,
             set(*zones);
             return {};
           }};
-}
-
-void add_shard_parameters(ConfigTable& table) {
-  const auto [get_events, set_events] = remembered(std::string("AKE"));
-  ConfigParameter events = config_key_events(get_events, set_events);
-  events.is_of_shards = true;
-  table.add(std::move(events));
-  for (const ShardParameter& one : kShardParameters) {
-    const auto [get, set] = remembered(one.value);
-    for (const char* name : {one.name, one.old_name}) {
-      if (name == nullptr) continue;
-      ConfigParameter parameter = config_integer(name, one.range, get, set);
-      parameter.is_of_shards = true;
-      table.add(std::move(parameter));
-    }
-  }
 }
 
 ConfigParameter config_constant(std::string name, std::string value) {

@@ -55,6 +55,14 @@ Result<std::vector<ConfigPair>> ConfigTable::match(std::span<const std::string_v
 }
 
 Result<void> ConfigTable::set(std::span<const std::string_view> names_and_values) {
+  return try_values(names_and_values, /*keeps_them=*/true);
+}
+
+Result<void> ConfigTable::check(std::span<const std::string_view> names_and_values) {
+  return try_values(names_and_values, /*keeps_them=*/false);
+}
+
+Result<void> ConfigTable::try_values(std::span<const std::string_view> names_and_values, bool keeps_them) {
   std::vector<const ConfigParameter*> wanted;
   std::set<const ConfigParameter*> seen;
   for (std::size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
@@ -70,15 +78,19 @@ Result<void> ConfigTable::set(std::span<const std::string_view> names_and_values
 
   std::vector<std::string> before;
   before.reserve(wanted.size());
+  const auto restore = [&](std::size_t count) {
+    for (; count > 0; --count) {
+      if (!wanted[count - 1]->is_only_checked) INVARIANT(wanted[count - 1]->set(before[count - 1]).ok());
+    }
+  };
   for (std::size_t i = 0; i < wanted.size(); ++i) {
-    before.push_back(wanted[i]->get());
+    before.push_back(wanted[i]->is_only_checked ? "" : wanted[i]->get());
     const Result<void> outcome = wanted[i]->set(names_and_values[2 * i + 1]);
     if (outcome.ok()) continue;
-    for (std::size_t done = i; done > 0; --done) {
-      INVARIANT(wanted[done - 1]->set(before[done - 1]).ok());
-    }
+    restore(i);
     return failed(wanted[i]->name, outcome.error().message);
   }
+  if (!keeps_them) restore(wanted.size());
   return {};
 }
 
@@ -90,13 +102,6 @@ Result<void> ConfigTable::set(std::span<const ConfigPair> pairs) {
     names_and_values.push_back(value);
   }
   return set(names_and_values);
-}
-
-std::optional<std::string> ConfigTable::for_shards(std::string_view name, std::string_view value,
-                                                   std::size_t shards) const {
-  const ConfigParameter* parameter = find(name);
-  if (parameter == nullptr || !parameter->is_of_shards) return std::nullopt;
-  return parameter->part ? parameter->part(value, shards) : std::string(value);
 }
 
 }  // namespace ringhold

@@ -28,10 +28,8 @@ struct ConfigParameter {
   // A setter must accept everything that its getter returns, because a failed CONFIG SET restores the old
   // values.
   std::function<Result<void>(std::string_view)> set;
-  // At a proxy: it is a parameter of the data servers, and they have to be told of a change.
-  bool is_of_shards = false;
-  // ... where each of so many shards gets a part of the value; empty: all get the same.
-  std::function<std::string(std::string_view value, std::size_t shards)> part = {};
+  // True if `set` changes nothing. See shard_parameters.h.
+  bool is_only_checked = false;
 };
 
 class ConfigTable {
@@ -49,13 +47,15 @@ class ConfigTable {
   Result<void> set(std::span<const std::string_view> names_and_values);
   // Applies values that another worker's table has accepted.
   Result<void> set(std::span<const ConfigPair> pairs);
-  // What each of so many shards has to be told of a value that was set; none: it does not concern them.
-  std::optional<std::string> for_shards(std::string_view name, std::string_view value,
-                                        std::size_t shards) const;
+  // Returns what set() would return, and keeps the present values.
+  Result<void> check(std::span<const std::string_view> names_and_values);
+  // Precondition: has(name).
+  std::string get(std::string_view name) const { return find(name)->get(); }
   bool has(std::string_view name) const { return find(name) != nullptr; }
 
  private:
   const ConfigParameter* find(std::string_view name) const;  // any case
+  Result<void> try_values(std::span<const std::string_view> names_and_values, bool keeps_them);
 
   std::vector<ConfigParameter> parameters_;  // ascending by name
 };
@@ -89,9 +89,6 @@ class Slowlog;
 // (save "", appendonly no, databases 1, ...). The owner adds parameters for one kind of process (maxmemory,
 // maxclients, timeout), before or after.
 void add_common_parameters(ConfigTable& table, Slowlog& slowlog);
-// For a proxy: parameters of the data servers that may be set for all of them at once. It shows what was last
-// set through it.
-void add_shard_parameters(ConfigTable& table);
 
 // list-max-listpack-size: -1 to -5 stand for 4 to 64 KiB, other numbers count items.
 inline constexpr IntegerRange kListSizeRange = {.min = INT32_MIN, .max = INT32_MAX};

@@ -247,6 +247,8 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (!replies_.queue().empty() &&
       (may_log_in(row) ? !environment_.users.users().empty() : changes_users(row)))
     return true;
+  // Settings travel apart from commands, and must not apply to the earlier ones.
+  if (row.id == CommandId::kConfigSet && !replies_.queue().empty()) return true;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
   if (environment_.pause.may_be_active()) {

@@ -92,6 +92,10 @@ void Authority::handle(const EditMessage& message, const Done& done) {
       if (message.payload.empty()) return done(describe_users_support(message.request));
       queued_edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
+    case EditAsk::kSettings:
+      if (message.payload.empty()) return report_when_stored(message.expected, reply);
+      queued_edits_.push_back({message, std::string(message.payload), reply});
+      return decide_next();
     case EditAsk::kPromise:
     case EditAsk::kArrival:
       return reply(EditStatus::kRefused, {});
@@ -110,7 +114,13 @@ void Authority::decide_next() {
   while (!is_deciding_ && !queued_edits_.empty()) {
     Edit edit = std::move(queued_edits_.front());
     queued_edits_.pop_front();
-    edit.message.ask == EditAsk::kUsers ? decide_users(edit) : decide_edit(std::move(edit));
+    if (edit.message.ask == EditAsk::kUsers) {
+      commit_or_answer(control::decide_users(decider(), edit.text), edit.reply);
+    } else if (edit.message.ask == EditAsk::kSettings) {
+      commit_or_answer(control::decide_settings(decider(), edit.text), edit.reply);
+    } else {
+      decide_edit(std::move(edit));
+    }
   }
   if (is_deciding_ || queued_hand_overs_.empty()) return;
   const std::chrono::microseconds wait = hand_over_delay();
@@ -162,16 +172,14 @@ void Authority::bootstrap(const Topology& topology, const Reply& reply) {
   reply(EditStatus::kApplied, {});
 }
 
-// --- users ---
+// --- users and settings ---
 
-void Authority::decide_users(const Edit& edit) {
-  const control::Decision decision = control::decide_users(decider(), edit.text);
+void Authority::commit_or_answer(const control::Decision& decision, const Reply& reply) {
   if (const auto* answer = std::get_if<control::Answer>(&decision))
-    return edit.reply(answer->status, answer->message);
-  commit(std::get<control::Succeed>(decision).next,
-         [reply = edit.reply](EditStatus status, const std::string& text) {
-           reply(status == EditStatus::kApplied ? status : EditStatus::kNotReady, text);
-         });
+    return reply(answer->status, answer->message);
+  commit(std::get<control::Succeed>(decision).next, [reply](EditStatus status, const std::string& text) {
+    reply(status == EditStatus::kApplied ? status : EditStatus::kNotReady, text);
+  });
 }
 
 EditResultMessage Authority::describe_users_support(std::uint64_t request) const {
@@ -182,8 +190,31 @@ EditResultMessage Authority::describe_users_support(std::uint64_t request) const
     return {request, EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old),
             EditAsk::kUsers};
   }
+  if (older_than(kLevelOfClusterSettings).empty())
+    return {request, EditStatus::kApplied, "", EditAsk::kUsers, kLevelOfClusterSettings};
   return {request, EditStatus::kApplied, "", EditAsk::kUsers,
           older_than(kLevelOfLargeUsers).empty() ? kLevelOfLargeUsers : kLevelOfUsers};
+}
+
+// Answers kApplied if the shard keeps the topology through a failover or a restart. The leadership is confirmed
+// first, because the sender takes the topology that comes with the authority's answer to be the newest.
+void Authority::report_when_stored(TopologyVersion version, const Reply& reply) const {
+  const auto answer = [reply](bool is_stored) {
+    is_stored ? reply(EditStatus::kApplied, {})
+              : reply(EditStatus::kNotReady, "it has not stored the topology");
+  };
+  if (topology_.version() < version) return answer(false);
+  if (durable_ == nullptr) {
+    CacheJournal* journal = shard_.journal();
+    if (journal == nullptr) return answer(true);
+    // A cache goes on serving when its disk fails.
+    return journal->when_synced([answer](const Result<void>& /*outcome*/) { answer(true); });
+  }
+  if (!shard_.leads() || durable_->replica()->topology_version() < version) return answer(false);
+  shard_.confirm_reads([this, answer](bool leads) {
+    // Deferred, so that a topology that has just been applied is adopted first.
+    world_.scheduler.defer([answer, leads] { answer(leads); });
+  });
 }
 
 // --- slots that have moved ---

@@ -64,13 +64,14 @@ class Authority {
   bool leads_its_log() const;
   void decide_next();
   void decide_edit(Edit edit);
-  void decide_users(const Edit& edit);
+  void commit_or_answer(const control::Decision& decision, const Reply& reply);
   EditResultMessage describe_users_support(std::uint64_t request) const;
   void bootstrap(const Topology& topology, const Reply& reply);
   std::chrono::microseconds hand_over_delay() const;
   void settle_hand_overs();
   void commit(const Topology& next, const Reply& reply);
   void commit_by_log(const Topology& next, const Reply& reply);
+  void report_when_stored(TopologyVersion version, const Reply& reply) const;
   void report_whether_settled(TopologyVersion version, const Reply& reply) const;
 
   World world_;

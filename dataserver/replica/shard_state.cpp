@@ -46,12 +46,13 @@ bool ShardState::touches_locked_slot(const CommandRow& row, Args args, Database 
 
 void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
   // Earlier changes in imported slots are unknown here, so a new topology marks every watched key as changed.
-  // A topology that keeps the slots is exempt only if it has users, because older releases, which have no
+  // A topology that keeps the slots is exempt only if it has users or settings, because older releases, which have no
   // exemption, cannot read such a topology.
   const TopologyPtr& before = moves_.topology();
   const bool keeps_slots =
-      !topology->users.empty() && before != nullptr && before->shards == topology->shards &&
-      before->slots == topology->slots && before->units() <= topology->units() &&
+      (!topology->users.empty() || !topology->settings.empty()) && before != nullptr &&
+      before->shards == topology->shards && before->slots == topology->slots &&
+      before->units() <= topology->units() &&
       std::equal(before->databases.begin(), before->databases.end(), topology->databases.begin());
   if (!keeps_slots) changed_keys_.end();
   const TenantTable tenants = store_.tenants();

@@ -7,7 +7,9 @@
 #include "cluster/events/event_reply.h"
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
+#include "common/process/shard_parameters.h"
 #include "dataserver/membership/member_commands.h"
+#include "dataserver/session/server_settings.h"
 
 namespace ringhold {
 
@@ -33,7 +35,28 @@ void AdminCommands::execute(const Request& request) {
   if (id == CommandId::kReady) return answer_ready(request);
   if (id == CommandId::kSave || id == CommandId::kBgsave || id == CommandId::kLastsave)
     return execute_backup(request);
-  execute_about_process(request);
+  id == CommandId::kConfigSet ? configure(request) : execute_about_process(request);
+}
+
+// The parameters of this process change only after those of the cluster, so that a refusal changes nothing.
+void AdminCommands::configure(const Request& request) {
+  const Args pairs = request.args.subspan(2);
+  const SettingValues values = shard_settings_in(process_.config, pairs);
+  if (values.empty()) return execute_about_process(request);
+  ServerEffects effects;
+  for (std::size_t i = 0; i < pairs.size(); i += 2)
+    effects.config_changes.emplace_back(pairs[i], pairs[i + 1]);
+  ReplyStream& replies = request.replies;
+  replies.hold();
+  const auto answer = request.guard.wrap([&replies, ticket = replies.defer()](const std::string& error) {
+    replies.complete_with(ticket,
+                          [&error](ReplyWriter& out) { error.empty() ? out.ok() : out.error(error); });
+    replies.release();
+  });
+  process_.settings->change(values, [this, effects, answer](const SettingsOutcome& outcome) {
+    if (outcome.error.empty() && process_.config.set(effects.config_changes)) host_.apply(effects);
+    answer(escape_controls(outcome.error));
+  });
 }
 
 void AdminCommands::execute_about_process(const Request& request) {

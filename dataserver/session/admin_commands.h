@@ -50,7 +50,9 @@ class AdminCommands {
   void execute(const Request& request);
 
  private:
-  // Executes INFO, CONFIG, METRICS and the other commands about this process.
+  // Executes CONFIG SET.
+  void configure(const Request& request);
+  // Executes INFO, CONFIG GET, METRICS and the other commands about this process.
   void execute_about_process(const Request& request);
   // Returns the reply to METRICS.
   std::string metrics(const ProcessSnapshot& process) const;

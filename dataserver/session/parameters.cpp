@@ -7,25 +7,20 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/process/shard_parameters.h"
+#include "dataserver/session/server_settings.h"
 
 namespace ringhold {
 
 namespace {
 
-// Adds a size limit of a packed encoding. A listpack limit is also added under its old ziplist name.
+// Adds a size limit of a packed encoding.
 void add_encoding_parameter(ConfigTable& config, Store& store, const std::string& name,
                             std::uint32_t EncodingLimits::*limit) {
-  const auto get = [&store, limit] { return std::int64_t{store.options().encoding.*limit}; };
-  // A value that is too large for the encoding is clamped, and CONFIG GET shows the clamped value.
-  const auto set = [&store, limit](std::int64_t value) {
-    store.encoding().*limit = static_cast<std::uint32_t>(std::min(value, limits::kPackedItemsMax));
-  };
-  const IntegerRange range{};
-  config.add(config_integer(name, range, get, set));
-  std::string old_name = name;
-  if (const std::size_t at = old_name.find("listpack"); at != std::string::npos) {
-    config.add(config_integer(old_name.replace(at, 8, "ziplist"), range, get, set));
-  }
+  config.add(config_integer(
+      name, {.max = limits::kPackedItemsMax},
+      [&store, limit] { return std::int64_t{store.options().encoding.*limit}; },
+      [&store, limit](std::int64_t value) { store.encoding().*limit = static_cast<std::uint32_t>(value); }));
 }
 
 // Adds list-max-listpack-size. The store limits list nodes by bytes only. In Redis, a positive value is a
@@ -38,10 +33,8 @@ void add_list_node_size(ConfigTable& config, Store& store) {
     const std::int64_t nth = value < 0 ? std::min<std::int64_t>(-value, kSizes.size()) : 2;
     store.encoding().list_bytes = kSizes[static_cast<std::size_t>(nth - 1)];
   };
-  for (const char* name : {"list-max-listpack-size", "list-max-ziplist-size"}) {
-    config.add(config_integer(
-        name, kListSizeRange, [shown] { return *shown; }, set));
-  }
+  config.add(config_integer(
+      "list-max-listpack-size", kListSizeRange, [shown] { return *shown; }, set));
 }
 
 // Adds stream-node-max-entries. The results of XADD and XTRIM with `~` depend on this size. All replicas must
@@ -58,11 +51,10 @@ void add_stream_node_size(ConfigTable& config, Store& store, bool is_durable) {
 
 }  // namespace
 
-void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
-                    KeyspaceNotifications& notifications) {
+void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard) {
   ConfigTable& config = process.config;
-  Store& store = shard.store();
   add_common_parameters(config, process.slowlog);
+  add_shard_parameters(config, [&process](const std::string& name) { return process.settings->get(name); });
   config.add(config_fixed("maxclients", [&options] { return std::to_string(options.connections_max); }));
   config.add(config_memory(
       "proto-max-bulk-len", [&shard] { return shard.store().options().value_bytes_max; },
@@ -74,12 +66,16 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
       {.min = static_cast<std::int64_t>(std::min<std::uint64_t>(limits::kMiB, options.value_bytes_max)),
        .max = static_cast<std::int64_t>(
            std::max<std::uint64_t>(limits::kBulkBytesMax, options.value_bytes_max))}));
-  for (const char* name : {"busy-reply-threshold", "lua-time-limit"}) {
-    config.add(config_integer(
-        name, {.min = 0, .max = std::numeric_limits<std::int64_t>::max()},
-        [&shard] { return shard.work().patience().count(); },
-        [&shard](std::int64_t ms) { shard.work().set_patience(std::chrono::milliseconds(ms)); }));
-  }
+  config.add(config_leader_zones([&process] { return process.leader_zones.text(); },
+                                 [&process](const LeaderZones& zones) { process.leader_zones = zones; }));
+}
+
+void add_data_parameters(ConfigTable& config, const DataServerOptions& options, LocalShard& shard,
+                         KeyspaceNotifications& notifications) {
+  Store& store = shard.store();
+  config.add(config_integer(
+      "busy-reply-threshold", {}, [&shard] { return shard.work().patience().count(); },
+      [&shard](std::int64_t ms) { shard.work().set_patience(std::chrono::milliseconds(ms)); }));
   TenantTimeLimit& time_limit = shard.work().time_limit();
   config.add(config_integer(
       "tenant-script-time-limit", kScriptTimeRange, [&time_limit] { return time_limit.limit().count(); },
@@ -100,8 +96,6 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
   add_encoding_parameter(config, store, "zset-max-listpack-value", &EncodingLimits::zset_value_bytes);
   add_list_node_size(config, store);
   add_stream_node_size(config, store, options.is_durable());
-  config.add(config_leader_zones([&process] { return process.leader_zones.text(); },
-                                 [&process](const LeaderZones& zones) { process.leader_zones = zones; }));
   config.add(config_key_events(
       [&notifications] { return notifications.classes(); },
       [&notifications](std::string classes) { notifications.set_classes(std::move(classes)); }));

@@ -8,8 +8,11 @@
 
 namespace ringhold {
 
-// Adds the parameters to `process.config`. All arguments must stay valid while the table is in use.
-void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
-                    KeyspaceNotifications& notifications);
+// Adds all parameters to `process.config`. All arguments must stay valid while the table is in use.
+void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard);
+// Adds the parameters that belong to the cluster, with setters that apply a value to this server alone. The
+// table is that of ServerSettings.
+void add_data_parameters(ConfigTable& config, const DataServerOptions& options, LocalShard& shard,
+                         KeyspaceNotifications& notifications);
 
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/base/log.h"
+#include "common/process/shard_parameters.h"
 #include "dataserver/membership/authority.h"
 #include "dataserver/membership/joiner.h"
 #include "dataserver/membership/member_commands.h"
@@ -13,6 +14,7 @@
 #include "dataserver/session/parameters.h"
 #include "dataserver/session/process_state.h"
 #include "dataserver/session/server_info.h"
+#include "dataserver/session/server_settings.h"
 #include "dataserver/shard/cache_identity.h"
 #include "dataserver/shard/cache_journal.h"
 
@@ -132,6 +134,10 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
       places_one_redis(topology_.newest()->shards))
     return peer.refuse(
         "servers.json places \"one-redis\", which the caller's release cannot read: upgrade it");
+  if (topology_.newest() != nullptr && hello.level < kLevelOfClusterSettings &&
+      !topology_.newest()->settings.empty())
+    return peer.refuse(
+        "this cluster has values of CONFIG SET, which the caller's release cannot read: upgrade it");
   peer.has_greeted = true;
   peer.link = hello.link;
   peer.link_generation = hello.link_generation;
@@ -227,7 +233,9 @@ void PeerControl::execute(const Call& call, ReplyWriter& reply) {
   } else if (row.id == CommandId::kMemberTransfer) {
     execute_member_command(durable_, row, call.args, reply);
   } else if (row.id == CommandId::kSetParameters) {
-    const Result<void> outcome = process_.config.set(call.args.subspan(1));
+    const SettingValues values = shard_settings_in(process_.config, call.args.subspan(1));
+    const Result<void> outcome = values.empty() ? process_.config.set(call.args.subspan(1))
+                                                : process_.settings->take_from_proxy(values);
     outcome ? reply.ok() : reply.error(outcome.error().message);
   } else {
     reply.error(fmt::format("ERR '{}' cannot be sent by another process", row.name));

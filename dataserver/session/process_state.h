@@ -18,6 +18,8 @@
 
 namespace ringhold {
 
+class ServerSettings;
+
 struct ProcessState {
   ProcessState(World& world, const Authenticator& local_users, ServerEvents* kept_events)
       : turns(world), users(local_users, acl_log, meters), links(world), events(kept_events) {}
@@ -38,6 +40,8 @@ struct ProcessState {
   // A sample of the keys that recent commands have used.
   KeySample key_sample;
   ConfigTable config;
+  // Has the parameters of `config` that belong to the cluster.
+  ServerSettings* settings = nullptr;
   LeaderZones leader_zones;
   ClusterReplyCache cluster_replies;
   ProcessFacts facts;

@@ -152,9 +152,10 @@ Result<BackupHeader> CacheBackups::read_file() {
   Store& store = shard_.store();
   const MemoryLimit& memory = shard_.memory();
   const TimeStep step{.from = shard_.log_time(), .to = world_.clock.wall_ms()};
-  const auto summary =
-      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(shard_.store()), memory.eviction()},
-                            world_.disk, path, store, step.from, log_progress);
+  // CONFIG SET may have put the limit below the keys. The flag must be able to get such a server started.
+  const MemoryBound bound{larger_limit(memory.bytes_max(), memory.own_bytes()), {}};
+  const auto summary = restore_backup_within({bound.bytes_max, bound.ceiling(store), memory.eviction()},
+                                             world_.disk, path, store, step.from, log_progress);
   if (!summary) return summary.error();
   // The file's time is in the future, and was also ahead of the wall clock when the file was written. So move
   // the keys' expiry times back to match the wall clock.

@@ -15,6 +15,7 @@ namespace ringhold {
 void CacheIdentity::restore(TopologyPtr topology, const Id128& shard) {
   topology_ = std::move(topology);
   shard_ = shard;
+  if (on_change) on_change();
 }
 
 void CacheIdentity::apply(const TopologyPtr& topology, const Id128& shard) {

@@ -34,6 +34,8 @@ class CacheIdentity {
   void apply(const TopologyPtr& topology, const Id128& shard);
   // Called before each apply().
   std::function<void(const Topology& topology, const Id128& shard)> on_apply;
+  // Called after each restore() and apply().
+  std::function<void()> on_change;
 
   // Implements TopologyHolder::admit_first. The cache refuses to join a cluster if joining would delete keys
   // whose slots it has never owned in that cluster.

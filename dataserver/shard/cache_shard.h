@@ -15,6 +15,8 @@ class CacheShard final : public LocalShard {
 
   CacheBackups* backups() override { return backups_.get(); }
   const CacheIdentity* cache_identity() const override { return &identity_; }
+  // See CacheIdentity::on_change.
+  void on_identity_changed(std::function<void()> callback) { identity_.on_change = std::move(callback); }
   CacheJournal* journal() override { return backups_ != nullptr ? &backups_->journal() : nullptr; }
 
   bool leads() const override { return !placement_.is_misplaced(); }

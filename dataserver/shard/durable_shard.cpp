@@ -143,6 +143,7 @@ void DurableShard::open_replica(const std::string& directory, const raft_io::Ide
   options.driver.address = placement_.self().text();
   options.driver.founders = founders;
   options.driver.identity = identity;
+  options.driver.notes = &notes_;
   store_.reseed(Replica::store_seed(identity.shard));
   replica_ = std::make_unique<Replica>(world_, state_, std::move(options), *owner_);
   clock_.follow(replica_.get());
@@ -300,8 +301,9 @@ bool DurableShard::has_caught_up() {
          (replica_ == nullptr || !replica_->is_loaded());
 }
 
+// A leader that is behind its log may still have a limit or a policy that has been taken back.
 bool DurableShard::evict() {
-  return replica_ != nullptr && replica_->leads() &&
+  return replica_ != nullptr && replica_->leads() && !awaits_slots() &&
          eviction_.make_room(*replica_, memory_.target_bytes(), memory_.evictable());
 }
 

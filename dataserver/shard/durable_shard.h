@@ -16,6 +16,7 @@ class DurableShard final : public LocalShard {
 
   // Returns the replica, or null before open_replica() has been called.
   Replica* replica() const { return replica_.get(); }
+  raft_io::ReplicaNotes& notes() { return notes_; }
   // Sets this replica's id. Must be called once the id has been written to disk.
   void set_replica_id(const Id128& id) { replica_id_ = id; }
   // Creates and starts the replica. If the replica founds a new shard, `founders` are the shard's first
@@ -102,6 +103,7 @@ class DurableShard final : public LocalShard {
   void update_formation();
 
   Id128 replica_id_;
+  raft_io::ReplicaNotes notes_;
   // True while this shard commits the first topology of a cluster.
   bool creates_cluster_ = false;
   // The empty list that members() returns until the replica has started.

@@ -39,6 +39,7 @@ class MemoryLimit {
     std::uint32_t sharers = 1;
   };
   void set_own_limit(OwnLimit limit);
+  std::uint64_t own_bytes() const { return own_limit_.keys_bytes; }
   // Lowers the temporary limit towards the target. Must be called after each round of background eviction.
   void follow_eviction();
   // Lowers the target if the process nears the memory limit of its cgroup. Freed memory may be too fragmented

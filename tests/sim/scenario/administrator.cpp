@@ -28,11 +28,15 @@ Talker::Command Administrator::draw_command() {
   if (roll < 6) return {"BGSAVE"};
   if (roll < 7 && !successors_.empty() && rng().between(1, 1'000'000) <= pause_us_max_)
     return {"MEMBER", "TRANSFER", rng().pick(successors_).text()};
-  if (roll < 9) return {"CONFIG", "SET", "notify-keyspace-events", rng().one_in(2) ? "KEA" : ""};
-  if (roll < 10)
+  // Each change of settings is a new topology, which every shard writes to its log.
+  const bool may_configure = rng().between(1, 2'000'000) <= pause_us_max_;
+  if (roll < 9 && may_configure)
+    return {"CONFIG", "SET", "notify-keyspace-events", rng().one_in(2) ? "KEA" : ""};
+  if (roll == 9)
     return rng().pick(std::array<Command, 3>{{{"INFO", "everything"}, {"METRICS"}, {"CLUSTER", "STATUS"}}});
-  if (roll < 11 && may_disturb_ && rng().between(1, 4'000'000) <= pause_us_max_)
+  if (roll == 10 && may_disturb_ && rng().between(1, 4'000'000) <= pause_us_max_)
     return {"CLIENT", "KILL", "TYPE", "normal"};
+  if (!may_configure) return {"CONFIG", "GET", "*"};
   Command command = {"CONFIG", "SET"};
   for (const char* name : kThresholds) command.insert(command.end(), {name, std::to_string(rng().below(24))});
   return command;

@@ -1,5 +1,6 @@
 #include "common/process/config_table.h"
 
+#include "common/process/shard_parameters.h"
 #include "tests/unit/process/process_fixture.h"
 
 namespace ringhold {
@@ -112,12 +113,19 @@ TEST_CASE_FIXTURE(ConfigFixture, "CONFIG SET: Redis's settings that have no effe
             .text.ends_with("argument must be between 1 and 10 inclusive"));
 }
 
-TEST_CASE_FIXTURE(ConfigFixture, "CONFIG SET at a proxy: what the data servers have to know") {
-  add_shard_parameters(config);
-  CHECK(run({"config", "set", "hash-max-ziplist-entries", "3"}) == "+OK\r\n");
-  CHECK(reply({"config", "get", "hash-max-listpack-entries"}).elements.at(1).text == "3");
-  CHECK(config.for_shards("Hash-Max-Ziplist-Entries", "9", 2) == "9");
-  CHECK_FALSE(config.for_shards("hz", "9", 2));
+TEST_CASE_FIXTURE(ConfigFixture, "CONFIG SET: the cluster's values are picked out, and nothing changes yet") {
+  add_shard_parameters(config, [](const std::string& name) { return default_shard_settings().at(name); });
+  const auto picked = [this](const std::vector<std::string_view>& words) {
+    return shard_settings_in(config, words);
+  };
+  CHECK(picked({"Hash-Max-Ziplist-Entries", "9", "maxclients", "5", "maxmemory", "1kb", "maxmemory-policy",
+                "DEFAULT"}) == SettingValues{{"hash-max-listpack-entries", "9"},
+                                             {"maxmemory", "1024"},
+                                             {"maxmemory-policy", "default"}});
+  CHECK(clients == 10);
+  CHECK(picked({"hz", "9"}).empty());
+  CHECK(picked({"maxmemory", "1", "maxclients", "0"}).empty());
+  CHECK(picked({"maxmemory", "1", "hz"}).empty());
 }
 
 TEST_CASE_FIXTURE(ConfigFixture, "CONFIG SET reaches the slow log") {
