@@ -187,8 +187,11 @@ def the_way_back_from_database_1_is_told():
     with standalone() as source, RealRedis() as target:
         send(source, ("SET", "key", 1), database=1)
         expect_words(" ".join(done(source, "export", target.url, "--dry-run")["warnings"]), "--database 1=0")
-        assert not done(source, "export", target.url + "/0", "--database", "1=0")["warnings"]
-        assert set(contents(target)) == {(0, b"key")}
+        send(target, ("SET", "outdated", 1))
+        expect_words(refused(source, "export", target.url, "--replace")["error"], "--database 1=0 --replace", "--database 1=1")
+        done(source, "export", target.url, "--database", "1=1")
+        assert not done(source, "export", target.url + "/0", "--database", "1=0", "--replace")["warnings"]
+        assert set(contents(target)) == {(0, b"key"), (1, b"key")}
 
 
 # --- Memory ---

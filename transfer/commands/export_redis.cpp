@@ -182,6 +182,21 @@ class RedisDestination final : public ExportDestination {
     return usable;
   }
 
+  // After `import --database 0=1`, the old Redis still has outdated keys in database 0, which is where the
+  // applications' old URL leads. Only the user knows whether that is so.
+  Result<void> check_database_0_is_not_forgotten() const {
+    const Selection& selection = request_.load.selection;
+    const bool has_chosen = !selection.takes_all() || request_.one_redis_as || options_.url.database;
+    if (has_chosen || contents_.origins.empty() || existing({}) == 0 || databases_to_write_.has({}))
+      return {};
+    return Error{
+        fmt::format("{0} has {1} in database 0, where the export has none; nothing was changed. If you "
+                    "imported them with `--database 0={2}`, say "
+                    "--database {2}=0 --replace to put the newer keys in their place. To leave them beside "
+                    "database {2}, say --database {2}={2}",
+                    name(), counted(existing({}), "key"), contents_.origins.begin()->first)};
+  }
+
   // RedisTarget::open() has tried the commands that every export needs.
   Result<void> check_further_commands() {
     const auto needs = [this](std::string_view command) {
@@ -231,6 +246,7 @@ class RedisDestination final : public ExportDestination {
     Result<void> fits = closing_ != nullptr ? closing_->refresh() : Result<void>();
     if (fits) fits = connect();
     if (fits) fits = choose_databases_to_write();
+    if (fits) fits = check_database_0_is_not_forgotten();
     if (fits) fits = check_existing_keys();
     if (fits) fits = compare_clocks();
     if (fits) fits = plan_memory();

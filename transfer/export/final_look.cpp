@@ -40,6 +40,9 @@ Result<RedisStatus> FinalLook::status_of_master() {
   Result<RedisStatus> status = target_.status();
   if (!status) return status;
   if (Result<void> same = target_.check_no_failover(); !same) return same.error();
+  const std::string run_id = status->info.text("run_id");
+  if (std::exchange(run_id_, run_id).value_or(run_id) != run_id)
+    return Error{target_.name() + " has restarted at the end of the export"};
   if (status->is_replica())
     return Error{target_.name() + " has become a replica during the export: name its new master"};
   return status;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,7 @@ class FinalLook {
   RedisTarget& target_;
   Progress& progress_;
   std::size_t replicas_;
+  std::optional<std::string> run_id_;  // Identifies the server's process that has been looked at.
 };
 
 }  // namespace ringhold::transfer
