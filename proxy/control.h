@@ -143,6 +143,10 @@ class Control final : private PeerLinkHandler {
   void forget(const ClusterChange& change, ChangeDone done);
   Result<std::string> plan(const std::string& text);
   void note_left_shards(const Topology& before, const Topology& now);
+  // Remembers what `shard` owned in `before`, the last topology that listed it.
+  void record_lost_shard(const Topology& before, const Shard& shard);
+  // The lines of lost_file_ that are about this cluster.
+  std::vector<std::string> lost_shards() const;
   // How many keys the shard had when one of its servers was last heard of.
   std::optional<std::uint64_t> last_keys(const Shard& shard) const;
   bool has_leader(const Shard& shard) const { return is_led(reconciler_.servers(), shard); }
@@ -199,6 +203,7 @@ class Control final : private PeerLinkHandler {
   std::map<Address, Server> servers_;
   std::map<Id128, KnownMembers> members_;  // by shard; only for shards of the topology
   HiddenFile members_file_{world_, options_.servers_file, "members"};
+  HiddenFile lost_file_{world_, options_.servers_file, "lost"};  // one LostShard a line, newest first
   control::LeaderPlan leader_plan_;
   std::map<std::string, AwayLeader> away_leaders_;  // by shard
   KeyUse use_;

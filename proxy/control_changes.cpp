@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/admin/plan_json.h"
+#include "cluster/topology/lost_shard.h"
 #include "common/base/log.h"
 #include "common/tenants/database_name.h"
 #include "common/tenants/tenants.h"
@@ -115,6 +116,28 @@ std::optional<std::uint64_t> Control::last_keys(const Shard& shard) const {
   return last ? std::optional(last->keys) : std::nullopt;
 }
 
+std::vector<std::string> Control::lost_shards() const {
+  std::vector<std::string> lines;
+  if (topology() == nullptr) return lines;
+  for (const std::string_view line : split_at(lost_file_.text(), '\n')) {
+    if (line.starts_with(topology()->cluster.hex())) lines.emplace_back(line);
+  }
+  return lines;
+}
+
+void Control::record_lost_shard(const Topology& before, const Shard& shard) {
+  constexpr std::size_t kKept = 16;
+  std::vector<std::string> lines = {
+      LostShard{shard.name, before.cluster.hex(), before.version, before.units_of(&shard)}.encode()};
+  for (std::string& line : lost_shards()) {
+    const std::optional<LostShard> known = LostShard::decode(line);
+    // After a restart, the proxy may learn an older topology first, from a replica that is behind.
+    if (known && known->name == shard.name && before.version < known->version) return;
+    if (known && known->name != shard.name && lines.size() < kKept) lines.push_back(std::move(line));
+  }
+  lost_file_.store(fmt::format("{}\n", fmt::join(lines, "\n")));
+}
+
 // For `ringhold status`, because a common mistake is to stop servers too early.
 void Control::note_left_shards(const Topology& before, const Topology& now) {
   constexpr std::size_t kKept = 16;
@@ -127,7 +150,8 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
     std::vector<std::string> replicas;
     for (const Address& address : shard.replicas) replicas.push_back(address.text());
     // Only a leader can hand over slots.
-    if (before.slots_of(shard.name) > 0 && !has_leader(shard)) {
+    if (before.units_of(&shard).any() && !has_leader(shard)) {
+      record_lost_shard(before, shard);
       given_up_.insert(given_up_.begin(), GivenUpShard{shard.name, std::move(replicas), last_keys(shard)});
       log::warn("shard '{}' was given up with its keys", shard.name);
     } else {

@@ -216,6 +216,7 @@ ClusterStatus Control::status() const {
   status.users_warning = users_.warning();
   status.left = left_;
   status.given_up = given_up_;
+  status.lost = lost_shards();
   for (LeftShard& shard : status.left) {
     if (shard.keeps_flush_until < world_.clock.wall_ms()) shard.keeps_flush_until = 0;
   }

@@ -257,6 +257,13 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if (!forecasts && verb != "show") {
     if (const int code = change_cluster(session, std::move(*connection), words, wait); code != kExitOk)
       return code;
+    if (verb == "forget" && words.size() > 3)
+      std::fputs(
+          fmt::format(
+              "to bring its keys back from a backup: ringhold restore ARCHIVE --shard {} --merge keep\n",
+              printable(words[2]))
+              .c_str(),
+          stderr);
     return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;
   }
   const auto reply = (*connection)->call(words);

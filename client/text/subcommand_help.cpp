@@ -154,6 +154,7 @@ Example:
 
 Gives up a shard that you have removed, and that will never come back. Its keys are lost.
 Without SLOTS, it only counts the slots and keys at stake. Repeat it with that number of slots to confirm.
+Afterwards, `ringhold restore ARCHIVE --shard SHARD --merge keep` brings back only that shard's keys.
 
 Example:
   ringhold cluster forget d

@@ -338,6 +338,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
   if (status.lone_cache) document["lone_cache"] = shard_json(*status.lone_cache);
   if (!status.settings.empty()) document["settings"] = settings_json(status);
   if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
+  if (!status.lost.empty()) document["lost"] = status.lost;
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
   if (status.flushes != FlushStats{}) document["flushes"] = flushes_json(status.flushes);
   for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));

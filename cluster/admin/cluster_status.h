@@ -196,6 +196,7 @@ struct ClusterStatus {
   std::vector<std::string> waits;  // why slots do not move, though they are to
   std::vector<LeftShard> left;
   std::vector<GivenUpShard> given_up;
+  std::vector<std::string> lost;  // see LostShard::encode()
   std::optional<PendingEdit> pending;
   std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
   std::uint64_t revision = 0;

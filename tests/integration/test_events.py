@@ -8,6 +8,7 @@ import subprocess
 from harness import workspace
 from harness.case import case
 from harness.cluster import Cluster, standalone
+from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
 from harness.second_proxy import second_proxy
@@ -216,13 +217,13 @@ def the_status_has_the_progress_of_backups_and_loads():
 
         [first] = eventually(copy, "a part is copied")
         assert first["shard"] == "a" and first["bytes"] < 4_000_000 < first["total_bytes"]
-        # The job stays open, because only some of its keys fit.
-        send_all(admin, "FLUSHALL", ["SET", "ballast", bytes(4_000_000)], "CONFIG SET maxmemory 6mb")
-        restore = Transfer(cluster.proxy, "restore", archive, "--merge", "keep").start()
-        restore.wait_until(lambda: any(job["keys"] for job in cluster.status().get("jobs", [])), "some keys are loaded")
-        [job] = cluster.status()["jobs"]
-        assert job["keys"] < job["total_keys"] == 40
-        restore.kill()
+        send_all(admin, "FLUSHALL")
+        with Relay(cluster.proxy, up=2_000_000) as relay:
+            restore = Transfer(relay, "restore", archive, "--merge", "keep").start()
+            restore.wait_until(lambda: any(job["keys"] for job in cluster.status().get("jobs", [])), "some keys are loaded")
+            [job] = cluster.status()["jobs"]
+            assert job["keys"] < job["total_keys"] == 40
+            restore.kill()
         assert expect(cluster.proxy, "restore", "`ringhold restore .*` has begun")
         done(cluster.proxy, "restore", "--abort")
         eventually(lambda: texts(cluster.proxy, "restore")[-1].endswith("was given up"), "its end is an event")

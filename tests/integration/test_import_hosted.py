@@ -71,12 +71,9 @@ def a_source_that_lists_no_databases():
     with RealRedis() as source, without_keyspace(source) as proxy, standalone() as target:
         send(source, *plain_keys(300))
         send(source, ("SET", "other", 1), database=3)
-        assert refused(target, "verify", proxy.url)["difference_count"] == 300
+        assert refused(target, "verify", proxy.url)["difference_count"] == 301
         report = done(target, "import", proxy.url, "--scan")
-        assert report["keys"] == 300
-        expect_words(" ".join(report["warnings"]), "only database 0")
-        report = done(target, "import", proxy.url, "--scan", "--database", 3)
-        assert report["keys"] == 1 and not report["warnings"], report
+        assert report["keys"] == 301 and not report["warnings"], report
         compare(target, source)
 
 
@@ -91,7 +88,7 @@ def the_rights_of_the_manual_are_enough():
         env = {"RINGHOLD_SOURCE_PASSWORD": "secret"}
         importer = follow(target, source.url, "--source-user", "follower", env=env)
         assert done(target, "import", "--finish")["finished"] and importer.report()["finished"]
-        for words in (("verify",), ("import", "--scan", "--replace")):
+        for words in (("verify",), ("import", "--scan", "--replace", "--again")):
             warnings = done(target, *words, source.url, "--source-user", "scanner", env=env)["warnings"]
             # Debian 13 has Redis 8, whose streams have more.
             assert [text for text in warnings if not text.startswith("streams lose")] == []
@@ -126,7 +123,7 @@ def a_cluster_of_valkey_with_databases():
         for database in (7, 9):  # the source does not use the second
             send(node, ("SET", "extra", 1), database=database)
         assert refused(node, "verify", source.url)["difference_count"] == 1
-        assert done(node, "import", source.url, "--scan", "--replace")["keys"] == 52
+        assert done(node, "import", source.url, "--scan", "--replace", "--again")["keys"] == 52
         assert [ask(node, "EXISTS", "extra", database=number) for number in (7, 9)] == [0, 1]
 
 

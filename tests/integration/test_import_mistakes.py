@@ -41,11 +41,19 @@ def a_mistyped_url_keeps_its_password():
 
 
 @case()
-def a_database_in_the_url_leaves_out_the_rest():
-    with RealRedis() as source, standalone() as target:
+def a_database_in_the_url_leaves_nothing_behind():
+    with RealRedis("redis7", "--repl-diskless-sync-delay", 0) as source, standalone() as target:
+        url = source.url + "/0"
         send(source, ("SET", "key", 1), ("FUNCTION", "LOAD", LIBRARY))
-        for words in (("import", "--scan"), ("verify",)):
-            expect_words(printed(target, *words, source.url + "/0")[1], "other databases and all functions are left out")
+        expect_words(refused(target, "import", url)["error"], "functions", "--database 0")
+        send(source, ("FUNCTION", "FLUSH"))
+        send(source, ("SET", "other", 1), database=3)
+        for flags in ((), ("--scan",), ("--follow",), ("--follow", "--dry-run")):
+            expect_words(refused(target, "import", url, *flags)["error"], "1 key in database 3", "--database 0")
+        assert done(target, "import", url, "--database", 0)["keys"] == 1
+        expect_words(printed(target, "verify", url)[1], "other databases and all functions are left out")
+        send(source, ("FLUSHDB",), database=3)
+        assert done(target, "import", url, "--replace")["keys"] == 1
 
 
 @case(slow=True)

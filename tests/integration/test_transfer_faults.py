@@ -99,9 +99,10 @@ def a_backup_of_half_a_restore_says_so_and_deletes_nothing():
         node, archive = cluster.proxy, workspace.new_folder("archive")
         send(node, *ballast(12))
         done(node, "backup", archive)
-        with cluster["a"].connect("admin") as admin:
-            assert admin.command("CONFIG", "SET", "maxmemory", "12mb") == "OK"
-        expect_words(refused(node, "restore", archive, "--replace")["error"], "is full")
+        with Relay(node, up=3_000_000) as relay:
+            restore = Transfer(relay, "restore", archive, "--replace").start()
+            restore.wait_until(relay.is_holding, "it is loading")
+            restore.kill()
         error = refused(node, "backup", archive, "--keep", "1d")["error"]
         expect_words(error, f"`ringhold restore {archive} --replace`", "cannot be restored from this backup", "old ones were not deleted")
 
@@ -140,8 +141,7 @@ def what_cannot_fit_into_memory_deletes_and_evicts_nothing(flags):
         done(source, "backup", archive)
         send(target, ("SET", "mine", "1"))
         report = refused(target, "restore", archive, *flags)
-        expect_words(report["error"], "--max-memory")
-        expect_words(report["warnings"][0], "needs about")
+        expect_words(report["error"], "needs about", "--max-memory")
         assert ask(target, "KEYS", "*") == [b"mine"]
 
 

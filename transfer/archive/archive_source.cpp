@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "cluster/raft_io/handshake.h"
@@ -64,6 +65,12 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   std::vector<Id128> unfit;
   std::string names;
   const std::vector<Id128> clusters = catalog_.clusters();
+  const auto is_of_lost_shard = [this](const Id128& one) {
+    return request_.lost && one.hex() == request_.lost->cluster;
+  };
+  if (const auto own = std::ranges::find_if(clusters, is_of_lost_shard);
+      own != clusters.end() && request_.cluster.empty())
+    request_.cluster = own->hex();
   const bool takes_first = request_.prefers_last_cluster && request_.cluster.empty();
   for (const Id128& cluster : clusters) {
     // Without --to, do not fall back to an older cluster. The backup of a lost cluster must not be mistaken
@@ -105,26 +112,47 @@ Error ArchiveSource::no_matching_cluster_error(const std::vector<Id128>& cluster
   return Error{text};
 }
 
+UnixMs ArchiveSource::last_time_with_lost_shard() const {
+  UnixMs last = std::numeric_limits<UnixMs>::max();
+  const std::optional<LostShard>& lost = request_.lost;
+  if (!lost || lost->cluster != cluster_.hex()) return last;
+  const auto take = [&](const UnitChange& change, UnixMs time) {
+    if (lost->version < change.version && (change.units & lost->units).any()) last = std::min(last, time - 1);
+  };
+  for (const Span& span : spans_) {
+    for (const UnitChange& change : span.snapshot->units) take(change, span.snapshot->time);
+    for (const UnitChange* change : span.changes) take(*change, change->time);
+  }
+  return last;
+}
+
 Result<void> ArchiveSource::choose_time(const Id128& cluster, bool explains) {
   cluster_ = cluster;
   spans_ = catalog_.spans(cluster);
   if (request_.damaged != nullptr)
     std::erase_if(spans_, [this](const Span& span) { return request_.damaged->contains(snapshot_id(span)); });
   Result<UnixMs> time = request_.time;
+  const UnixMs latest = last_time_with_lost_shard();
   if (request_.time == 0 && equals_ignore_case(request_.to, kBeforeFlush)) {
     time = time_before_flush();
   } else if (request_.time == 0 && !request_.to.empty()) {
     time = parse_time(request_.to, tasks_.wall_ms());
     if (time) time = catalog_.time_at_clock(cluster, *time);
   } else if (request_.time == 0 && request_.is_partial) {
-    for (const Span& span : spans_) time = std::max(*time, span.end_time);
+    for (const Span& span : spans_) time = std::max(*time, std::min(span.end_time, latest));
   } else if (request_.time == 0) {
-    const std::vector<Period> periods = covered_periods(spans_);
-    if (!periods.empty()) time = periods.back().to;
+    for (const Period& period : covered_periods(spans_, request_.lost ? wanted_units() : ~SlotSet())) {
+      if (period.from <= latest) time = std::min(period.to, latest);
+    }
   }
   if (!time) return time.error();
+  if (request_.lost && (*time > latest || *time == 0))
+    return Error{*time == 0 ? fmt::format("{} has no backup from before shard '{}' was given up",
+                                          store_.location(), request_.lost->name)
+                            : fmt::format("shard '{}' had been given up by that time: leave out --to",
+                                          request_.lost->name)};
   cut_ = choose_cut(spans_, *time, request_.is_partial);
-  const SlotSet wanted = units_of(request_.databases);
+  const SlotSet wanted = wanted_units();
   const SlotSet missing = cut_.missing & wanted;
   if (missing.none() || (request_.is_partial && missing != wanted)) return {};
   return explains ? not_covered_error(*time) : Error{};
@@ -246,7 +274,8 @@ void ArchiveSource::warn_of_inexact_restore(Progress& progress) const {
       progress.warn(fmt::format("the log of shard '{}' ends early, at {}", snapshot.shard_name,
                                 format_time(catalog_.clock_at_time(cluster_, pick.span->end_time))));
   }
-  if (const std::size_t missing = (cut_.missing & units_of(databases_for_flushes())).count(); missing > 0)
+  if (const std::size_t missing = (cut_.missing & units_of(databases_for_flushes()) & wanted_units()).count();
+      missing > 0)
     progress.warn(fmt::format("the archive has nothing of {} slots or whole databases", missing));
   if (computes_otherwise)
     progress.warn(
@@ -271,8 +300,8 @@ Result<void> ArchiveSource::on_damaged_snapshot(const Span& span, const Error& d
                                                 RecordSink& sink) const {
   std::vector<Span> others = spans_;
   std::erase_if(others, [&span](const Span& other) { return other.snapshot == span.snapshot; });
-  const SlotSet lost = choose_cut(others, cut_.time, request_.is_partial).missing & ~cut_.missing &
-                       units_of(request_.databases);
+  const SlotSet lost =
+      choose_cut(others, cut_.time, request_.is_partial).missing & ~cut_.missing & wanted_units();
   // An older snapshot of a cache is no replacement, because a cache has no log that leads from there to the
   // same keys.
   if (request_.damaged != nullptr && lost.none() && (request_.is_partial || !span.snapshot->is_cache)) {

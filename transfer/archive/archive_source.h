@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/topology/lost_shard.h"
 #include "transfer/archive/coverage.h"
 #include "transfer/archive/source_users.h"
 #include "transfer/base/progress.h"
@@ -34,6 +35,9 @@ struct CutRequest {
   // clusters cover the requested time.
   bool prefers_last_cluster = false;
   DatabaseSet databases = DatabaseSet::all();  // The databases to restore.
+  // If set, only this shard's slots and databases are needed, at a time when the cluster still had the shard.
+  // Afterwards, other shards have the shard's slots, without their keys.
+  std::optional<LostShard> lost = {};
   // The ids of damaged snapshots, which are ignored. If read() fails on a snapshot that an older snapshot can
   // replace, it adds the id to this set, and the caller opens the source again. Null if the caller cannot
   // retry.
@@ -84,6 +88,11 @@ class ArchiveSource final : public Source {
   // Chooses the point in time to restore. If `explains` is true, an error names the nearest restorable times.
   // Finding them reads logs, so pass true only if the error will be shown.
   Result<void> choose_time(const Id128& cluster, bool explains = false);
+  // Returns the last time before the archive shows that the cluster has given up the shard `request_.lost`.
+  UnixMs last_time_with_lost_shard() const;
+  SlotSet wanted_units() const {
+    return units_of(request_.databases) & (request_.lost ? request_.lost->units : ~SlotSet());
+  }
   Error no_matching_cluster_error(const std::vector<Id128>& clusters);
   std::vector<Flush> flushes_of_requested_databases() const;
   Error no_such_flush_error() const;

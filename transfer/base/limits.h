@@ -52,6 +52,14 @@ inline constexpr auto kLoadMemoryTimeout = std::chrono::seconds(5);
 // The maximum number of attempts at a restore or import. It starts over automatically when a cache has
 // restarted.
 inline constexpr int kLoadAttempts = 3;
+// Clocks that differ by no more than this count as equal, so that expiry times are copied exactly.
+// Synchronised clocks differ by much less.
+inline constexpr auto kClockTolerance = std::chrono::milliseconds(2000);
+// A load is refused if a shard's clock is further ahead than this, and keys would be lost by that. Reading a
+// backup may take as long, and the wrong clock may be that of the operator's machine.
+inline constexpr auto kClockLeadMax = std::chrono::milliseconds(60'000);
+// The size at which the store in which a source's keys are measured is emptied.
+inline constexpr std::size_t kScratchStoreBytes = 48 * kMiB;
 // The maximum number of incompatible keys that a report lists by name.
 inline constexpr std::size_t kIncompatibleKeysNamedMax = 1000;
 // The maximum number of incompatible keys that are remembered, so that a restore or import can skip them.

@@ -27,7 +27,7 @@ Result<Report> import_files(const Context& context, LoadRequest load) {
     Result<std::unique_ptr<Source>> source =
         open_redis_files(context.tasks, path, {request.work_dir, request.allows_cut_end});
     if (!source) return source.error();
-    return OpenedSource{.source = std::move(*source), .is_foreign = true};
+    return OpenedSource{.source = std::move(*source), .is_foreign = true, .clock = ClockOffset()};
   };
   return load_source(context.cluster, context.progress, load, open);
 }
@@ -38,7 +38,7 @@ Result<RedisSourceOptions> redis_options(const Context& context) {
   const Request& request = context.request;
   Result<RedisUrl> url = parse_redis_url(request.places.front());
   if (!url) return url.error();
-  if (url->database && request.verb != Verb::kExport)
+  if (url->database && request.verb == Verb::kVerify)
     context.progress.warn(fmt::format(
         "the URL ends with /{}, so other databases and all functions are left out", *url->database));
   if (!request.source_user.empty()) url->user = request.source_user;

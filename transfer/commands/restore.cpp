@@ -10,6 +10,7 @@
 #include "transfer/archive/server_files.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
+#include "transfer/commands/lost_shard.h"
 #include "transfer/commands/tenants.h"
 #include "transfer/commands/undo_flush.h"
 #include "transfer/commands/users.h"
@@ -91,8 +92,12 @@ class HalfLoadedDatabases {
 };
 
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
-                              std::set<std::string>& damaged, HalfLoadedDatabases& half, SourceUsers& users) {
+                              std::set<std::string>& damaged, HalfLoadedDatabases& half, SourceUsers& users,
+                              const std::optional<LostShard>& lost) {
   CutRequest cut = context.cut();
+  cut.lost = lost;
+  if (cut.lost && !context.request.load.selection.chooses_databases())
+    cut.databases.add(DatabaseSet::for_tenants());
   cut.time = moment;
   cut.damaged = &damaged;
   cut.half_loaded = half.found();
@@ -105,8 +110,14 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
         "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
-                      .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment,
+                      .same_if = is_relative_time(cut.to)                   ? SameLoad::kAlways
+                                 : equals_ignore_case(cut.to, kBeforeFlush) ? SameLoad::kByFlush
+                                                                            : SameLoad::kByMoment,
                       .is_earlier_state = true};
+  const bool is_of_target = is_same_cluster(target, (*source)->cluster());
+  // Servers that were ahead of their backup's clock have written later expiry times.
+  const UnixMs lead = std::max<UnixMs>(opened.moment - opened.moment_by_clock, 0);
+  opened.clock = ClockOffset{lead, lead};
   Selection selection = context.request.load.selection;
   const bool has_one_tenant = !selection.source_tenant().empty();
   if (context.request.users || (cut.databases.meets(DatabaseSet::for_tenants()) && (*source)->has_tenants()))
@@ -116,7 +127,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
     return found.error();
   if (equals_ignore_case(cut.to, kBeforeFlush)) warn_of_earlier_flushes(**source, context.progress);
   // Undoing a FLUSHDB must not roll back what clients have written to the other databases since.
-  if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
+  if (equals_ignore_case(cut.to, kBeforeFlush) && is_of_target &&
       selection.source_tenant() == selection.target_tenant()) {
     const Result<void> newest = moment != 0 ? Result<void>()
                                             : check_no_newer_flush(context.cluster, target.layout, **source,
@@ -131,6 +142,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   }
   if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
     return found.error();
+  if (cut.lost) select_lost_shard(*cut.lost, users, target.layout, is_of_target, selection);
   half.apply_to(selection);
   (*source)->want_only(selection.sources());
   opened.scope = {.known_empty = selection.targets(/*with_one_redis=*/true),
@@ -189,6 +201,10 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
+  const Result<std::optional<LostShard>> lost = find_lost_shard(context);
+  if (!lost) return lost.error();
+  // If a shard of that name is lost once more, the command is no repetition.
+  if (const std::optional<LostShard>& shard = *lost) load.words = shard->version.text();
   HalfLoadedDatabases half(context);
   // Each retry excludes a damaged snapshot or some half-loaded databases, so the loop ends.
   for (std::set<std::string> damaged;;) {
@@ -196,7 +212,7 @@ Result<Report> restore_archive(const Context& context) {
     SourceUsers users;
     Result<Report> report =
         load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, half, users);
+          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, half, users, *lost);
           std::optional<OpenedSource> kept =
               cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
           return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
@@ -208,6 +224,9 @@ Result<Report> restore_archive(const Context& context) {
 
 Result<Report> restore_server_files(const Context& context) {
   const Request& request = context.request;
+  if (!request.load.selection.shard().empty())
+    return Error{
+        "--shard needs an archive; of files and data directories, name only those of the lost shard"};
   if (!request.to.empty())
     return Error{"--to needs an archive; a file or a data directory holds only one point in time"};
   LoadRequest load = request.load;
@@ -240,6 +259,7 @@ Result<Report> restore_server_files(const Context& context) {
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
+                        .clock = ClockOffset(),
                         .is_earlier_state = true,
                         .selection = std::move(selection),
                         .after_check = after_check};

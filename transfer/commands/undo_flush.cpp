@@ -89,7 +89,7 @@ Result<OpenedSource> source_of(const Context& context, const Candidate& one, Dat
   OpenedSource opened{.source = make_flush_source(context.tasks, *one.flush, one.databases),
                       .moment = moment,
                       .moment_by_clock = moment,
-                      .same_if = SameLoad::kByMoment,
+                      .same_if = SameLoad::kByFlush,
                       .is_earlier_state = true,
                       .scope = {.known_empty = selection.targets_of(replaced)},
                       .selection = selection};

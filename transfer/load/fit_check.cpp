@@ -12,6 +12,7 @@
 #include "dataserver/backup/value_items.h"
 #include "dataserver/load/load_step.h"
 #include "dataserver/scripts/script_engine.h"
+#include "transfer/base/times.h"
 #include "transfer/load/key_probe.h"
 
 namespace ringhold::transfer {
@@ -23,9 +24,6 @@ constexpr std::size_t kKeyOverheadBytes = 28;
 constexpr std::size_t kPackedItemOverheadBytes = 2;
 constexpr std::size_t kTableItemOverheadBytes = 16;
 constexpr std::size_t kPackedItemsMax = 256;
-// The estimate never exceeds the real memory use by this factor. It can be too high because integers take
-// less space than their digits.
-constexpr std::uint64_t kEstimateErrorFactor = 4;
 constexpr std::size_t kNumberDigitsMax = 20;
 
 // Returns a lower bound for the memory of an item. An item that looks like a number may be stored in one
@@ -78,42 +76,31 @@ std::string describe_incompatible_key(const IncompatibleKey& incompatibility) {
                      source_database_name(incompatibility.database), incompatibility.detail);
 }
 
-constexpr const char* kMemoryAdvice = ": raise it (CONFIG SET maxmemory), or add shards";
-
-// Returns a message if the shard has no room for about `added` more bytes, and otherwise an empty string.
-std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, DatabaseSet replaced) {
-  const std::uint64_t most = shard.info.memory_bytes_max;
-  std::uint64_t staying = shard.info.used_bytes;
-  replaced.for_each(
-      [&](Database database) { staying -= std::min(staying, shard.status.bytes[database.number]); });
-  if (most == 0 || staying + added <= most) return {};
-  return fmt::format("shard '{}' needs about {} and has --max-memory {}", shard.name.name,
-                     format_bytes(staying + added), format_bytes(most));
-}
-
-Result<void> check_shard_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
-                                Progress& progress, Report& report) {
-  Result<void> verdict;
+void report_shards(const Contents& contents, const Target& target, Report& report) {
   std::vector<JsonObject> shards;
   for (std::size_t index = 0; index < target.shards.size(); ++index) {
     const TargetShard& shard = target.shards[index];
-    const std::uint64_t added = contents.bytes[index];
-    const std::uint64_t most = shard.info.memory_bytes_max;
-    shards.push_back(
-        JsonObject().text("name", shard.name.name).number("bytes", added).number("max_bytes", most));
-    const std::string text = lack_of_memory(shard, added, replaced);
-    if (text.empty()) continue;
-    progress.warn(text);
-    if (std::max(added / kEstimateErrorFactor, contents.min_bytes[index]) > most)
-      verdict = Error{text + kMemoryAdvice};
+    shards.push_back(JsonObject()
+                         .text("name", shard.name.name)
+                         .number("bytes", contents.bytes[index])
+                         .number("max_bytes", shard.info.memory_bytes_max));
   }
   report.fields.list("shards", shards);
-  return verdict;
 }
 
-// Checks the tenants' memory quotas leniently, because a tenant's own backup may be somewhat above its quota.
-// A quota never prevents the restore of a whole cluster.
-Result<void> check_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
+Result<void> check_no_early_expiry(const Contents& contents, const Target& target) {
+  if (!contents.early_shard) return {};
+  const TargetShard& shard = target.shards[*contents.early_shard];
+  return Error{fmt::format(
+      "the clock of shard '{}' is {} ahead of this machine's, so keys would expire on arrival: correct "
+      "the clock that is wrong",
+      shard.name.name, format_period(std::chrono::milliseconds(shard.clock.ahead())))};
+}
+
+// Checks the tenants' memory quotas. The check is lenient for a tenant's own backup, which may be somewhat
+// above the quota. A quota never prevents the restore of a whole cluster.
+Result<void> check_quotas(const Contents& contents, const Selection& selection, bool is_earlier_state,
+                          Progress& progress) {
   for (const Tenant& tenant : selection.written_tenants()) {
     std::uint64_t needed = 0;
     tenant.all_databases().for_each(
@@ -123,7 +110,7 @@ Result<void> check_quotas(const Contents& contents, const Selection& selection, 
     const std::string text = fmt::format(
         "tenant '{}' needs at least {} and has a quota of {}: raise it with `ringhold tenant set`",
         tenant.name, format_bytes(needed), format_bytes(quota));
-    if (needed / 2 > quota && !selection.takes_all()) return Error{text};
+    if (!is_earlier_state || (needed / 2 > quota && !selection.takes_all())) return Error{text};
     progress.warn(text);
   }
   return {};
@@ -135,7 +122,6 @@ FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection,
                    const Options& options)
     : tasks_(tasks), progress_(progress), selection_(selection), target_(target), options_(options) {
   contents_.bytes.resize(target.shards.size());
-  contents_.min_bytes.resize(target.shards.size());
 }
 
 FitCheck::~FitCheck() = default;
@@ -164,8 +150,29 @@ void FitCheck::add_incompatible_key(SourceDatabase database, std::string_view ke
 
 Result<void> FitCheck::take_incompatible(SourceDatabase database, std::string_view key,
                                          const Incompatibility& cause) {
-  if (selection_.takes(database, key)) add_incompatible_key(database, key, cause);
+  const bool is_selected = cause.reason == IncompatibilityKind::kFunction ? !selection_.is_partial()
+                                                                          : selection_.takes(database, key);
+  if (is_selected) add_incompatible_key(database, key, cause);
   return {};
+}
+
+// `now` is the time at the shard, in the terms of the source's expiry times.
+void FitCheck::count_life_span(const Record& record, std::size_t shard, UnixMs now) {
+  const UnixMs source_now = options_.source_now.value_or(now);
+  const auto note_if_early = [&](UnixMs deadline) {
+    if (deadline != kNoDeadline && source_now < deadline && deadline <= now) contents_.early_shard = shard;
+  };
+  if (now - source_now > limits::kClockLeadMax.count()) {
+    note_if_early(record.deadline);
+    for (std::size_t i = 0; record.has_field_deadlines && i < record.items.size(); i += 2) {
+      if (const std::optional<FieldItem> field = decode_field_item(record.items[i]))
+        note_if_early(field->deadline);
+    }
+  }
+  // A hash ends with its last field, so the life of a hash with expiring fields is not known.
+  if (!record.is_last || record.has_field_deadlines) return;
+  if (record.deadline == kNoDeadline) return contents_.life_spans.add(std::numeric_limits<UnixMs>::max());
+  if (record.deadline > now) contents_.life_spans.add(record.deadline - std::max<UnixMs>(now, 0));
 }
 
 // Returns true if the record's value is too large for the shard. `bytes` is the total size of this record's
@@ -226,12 +233,13 @@ Result<void> FitCheck::take(const Record& record) {
     return {};
   }
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
-  const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
+  const UnixMs now = options_.now + target_.shards[shard].clock.ahead();
+  const bool is_expired = record.deadline != kNoDeadline && record.deadline <= now;
+  count_life_span(record, shard, now);
   if (!is_expired) {
-    const std::size_t least = min_record_bytes(record, options_.now);
+    const std::size_t least = min_record_bytes(record, now);
     if (options_.probe != nullptr) options_.probe->take(record, *database, shard, bytes);
     contents_.keys_by_database[database->number] += record.is_last ? 1 : 0;
-    contents_.min_bytes[shard] += least;
     contents_.min_bytes_by_database[database->number] += least;
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
@@ -277,18 +285,11 @@ Result<void> FitCheck::take_library(std::string_view code) {
   return {};
 }
 
-Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced) {
-  for (std::size_t index = 0; index < target.shards.size(); ++index) {
-    const std::string text = lack_of_memory(target.shards[index], contents.bytes[index], replaced);
-    if (contents.bytes[index] > 0 && !text.empty()) return Error{text + kMemoryAdvice};
-  }
-  return {};
-}
-
 Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
-                       DatabaseSet replaced, Progress& progress, Report& report) {
-  Result<void> verdict = check_shard_memory(contents, target, replaced, progress, report);
-  if (verdict) verdict = check_quotas(contents, selection, progress);
+                       bool is_earlier_state, Progress& progress, Report& report) {
+  report_shards(contents, target, report);
+  Result<void> verdict = check_no_early_expiry(contents, target);
+  if (verdict) verdict = check_quotas(contents, selection, is_earlier_state, progress);
   std::vector<JsonObject> named;
   for (const IncompatibleKey& incompatibility : contents.named) {
     report.lines.push_back(describe_incompatible_key(incompatibility));

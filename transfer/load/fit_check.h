@@ -3,9 +3,12 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <numeric>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -34,13 +37,33 @@ struct IncompatibleKey {
   std::string detail;
 };
 
+// Counts keys by their time to live, rounded down to a power of two.
+class LifeSpans {
+ public:
+  // Precondition: ttl_ms > 0
+  void add(UnixMs ttl_ms) {
+    ++counts_[static_cast<std::size_t>(std::bit_width(static_cast<std::uint64_t>(ttl_ms))) - 1];
+  }
+  // Returns the number of keys that are known to live for more than `ms`.
+  std::uint64_t outliving(UnixMs ms) const {
+    return std::accumulate(counts_.begin() + std::bit_width(static_cast<std::uint64_t>(ms)), counts_.end(),
+                           std::uint64_t{0});
+  }
+
+ private:
+  std::array<std::uint64_t, 64> counts_{};
+};
+
 // A summary of the selected part of a source.
 struct Contents {
   DatabaseSet databases;  // The target databases that receive keys.
   std::uint64_t keys = 0;
-  std::uint64_t expired = 0;             // How many of `keys` have expired.
-  std::vector<std::uint64_t> bytes;      // For each shard, the estimated memory of its new keys.
-  std::vector<std::uint64_t> min_bytes;  // For each shard, a lower bound for the memory of its new keys.
+  std::uint64_t expired = 0;         // How many of `keys` have expired.
+  std::vector<std::uint64_t> bytes;  // For each shard, the estimated memory of its new keys.
+  LifeSpans life_spans;              // Of the keys that have not expired.
+  // A shard at which a key or field would expire on arrival only because the shard's clock is ahead.
+  std::optional<std::size_t> early_shard;
+  // For each database, a lower bound for the memory of its new keys.
   std::array<std::uint64_t, kWholeDatabases + 1> min_bytes_by_database{};
   std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // Excludes expired keys.
   FunctionLibraries::Codes libraries;
@@ -61,11 +84,15 @@ struct Contents {
 class FitCheck final : public RecordSink {
  public:
   struct Options {
-    UnixMs now = 0;  // Keys whose expiry time is not later than this count as expired.
+    // Keys whose expiry time is not later than this count as expired, at a shard whose clock agrees with this
+    // machine's.
+    UnixMs now = 0;
     // If true, each value is built in a scratch store, which detects inconsistent values. This is used for
     // sources that Ringhold has not written.
     bool builds_values = false;
     KeyProbe* probe = nullptr;  // If set, the probe receives every key that will be loaded.
+    // If set, keys whose expiry time is later than this have not expired by the source's own clock.
+    std::optional<UnixMs> source_now = {};
   };
   // The referenced objects must outlive the FitCheck.
   FitCheck(Tasks& tasks, Progress& progress, const Selection& selection, const Target& target,
@@ -83,6 +110,7 @@ class FitCheck final : public RecordSink {
 
  private:
   void add_incompatible_key(SourceDatabase database, std::string_view key, const Incompatibility& cause);
+  void count_life_span(const Record& record, std::size_t shard, UnixMs now);
   bool is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard);
   Result<void> build_in_scratch_store(const Record& record);
 
@@ -99,13 +127,11 @@ class FitCheck final : public RecordSink {
   std::unique_ptr<ScriptEngine> scripts_;
 };
 
-// Adds the incompatible keys and each shard's memory requirement to `report`. Returns an error if a shard is
-// much too small, or if there are incompatible keys that --skip does not cover. The error names the first of
-// those keys. `replaced` is the set of databases whose current keys will be deleted.
+// Adds the incompatible keys and each shard's estimated memory to `report`. Returns an error if there are
+// incompatible keys that --skip does not cover, if a shard's clock would make keys expire, or if a tenant's
+// quota is too small. `is_earlier_state` is true if Ringhold has written the source. memory_check.h checks
+// the shards' memory.
 Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
-                       DatabaseSet replaced, Progress& progress, Report& report);
-// Returns an error if a shard is probably too small. Only a dry run checks this. Without --dry-run, the keys
-// are loaded until the memory runs out.
-Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced);
+                       bool is_earlier_state, Progress& progress, Report& report);
 
 }  // namespace ringhold::transfer

@@ -50,8 +50,9 @@ Result<void> KeyProbe::look_up(std::size_t shard, const std::vector<ExistingKeys
   if (!reply) return reply.error();
   if (reply->elements.size() != keys.size()) return explain(*reply, link.shard());
   for (std::size_t at = 0; at < keys.size(); ++at) {
-    if (!reply->elements[at].elements.empty())
-      existing_keys_.add(keys[at].database, keys[at].name, keys[at].bytes);
+    if (reply->elements[at].elements.empty()) continue;
+    existing_keys_.add(keys[at].database, keys[at].name, keys[at].bytes);
+    found_bytes_[shard] += keys[at].bytes;
   }
   return {};
 }

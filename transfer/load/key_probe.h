@@ -16,7 +16,8 @@ namespace ringhold::transfer {
 class KeyProbe {
  public:
   // The referenced objects must outlive the KeyProbe.
-  KeyProbe(Cluster& cluster, const Target& target) : cluster_(cluster), target_(target) {}
+  KeyProbe(Cluster& cluster, const Target& target)
+      : cluster_(cluster), target_(target), found_bytes_(target.shards.size()) {}
 
   // Queues the record's key for a lookup, and may wait for the shards. `database` and `shard` are the
   // record's destination. `bytes` is the total size of the record's items.
@@ -24,6 +25,8 @@ class KeyProbe {
   // Looks up the remaining keys, and returns all keys that were found. A key whose slot has just moved counts
   // as absent.
   Result<ExistingKeys> finish();
+  // Returns the sum of `bytes` over the keys that were found at the shard.
+  std::uint64_t found_bytes(std::size_t shard) const { return found_bytes_[shard]; }
 
  private:
   void look_up_pending();
@@ -31,6 +34,7 @@ class KeyProbe {
 
   Cluster& cluster_;
   const Target& target_;
+  std::vector<std::uint64_t> found_bytes_;
   std::map<std::size_t, ShardLink> links_;
   // For each value that is split into several records, the number of bytes seen so far.
   std::map<NamedKey, std::uint64_t> bytes_of_split_values_;

@@ -102,7 +102,7 @@ Result<LoadPlan> make_plan(Cluster& cluster, const Target& target, const LoadReq
                            const SourceScope& scope, const Contents& contents) {
   LoadPlan plan;
   plan.existing = request.existing;
-  plan.may_replace = !request.selection.has_match();
+  plan.may_replace = !request.selection.splits_databases();
   plan.scope = scope;
   plan.scope.needed.add(contents.databases);
   plan.scope.spare = without(scope.spare, target.in_use(scope.spare));

@@ -66,7 +66,7 @@ struct LoadPlan {
   std::vector<std::string> surplus_libraries;
   // The reason why the shards do not keep the deleted data for undo-flush. Empty if they keep it.
   std::string why_not_kept;
-  bool may_replace = true;  // False if the command does not accept --replace, which is the case with --match.
+  bool may_replace = true;    // False if the command does not accept --replace, as with --match or --shard.
   std::string point_in_time;  // A line of text that says which point in time is loaded. It may be empty.
 };
 

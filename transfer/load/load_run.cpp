@@ -7,6 +7,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/checksum.h"
+#include "transfer/load/final_look.h"
 #include "transfer/load/job_choice.h"
 #include "transfer/load/selection.h"
 
@@ -224,6 +225,12 @@ Result<void> LoadRun::check_existing(const Target& target, const Options& option
   });
   if (unowned.any())
     return Error{"databases 1 to 15 are not available yet: upgrade all servers and proxies first"};
+  const bool destroys = options.replaced.any() || options.existing == Existing::kOverwrite;
+  if (destroys && options.earlier_runs &&
+      !std::ranges::includes(*options.earlier_runs, target.completed_runs(options.spec.databases)))
+    return Error{
+        "another restore or import has completed in these databases while this one was reading its "
+        "source, and clients may have written since; nothing was changed"};
   const DatabaseSet filled = target.in_use(without(options.spec.databases, options.replaced));
   if (is_merge(options.existing) || !filled.any()) return {};
   return Error{
@@ -361,7 +368,28 @@ Result<void> LoadRun::drain() {
   return check();
 }
 
-Result<LoadCounts> LoadRun::end(const std::string& position) {
+// No shard is told that it is complete before this look, so no other process can end the job without it. Once
+// a shard has ended the job, the look has been taken, and clients may have changed the keys.
+Result<void> LoadRun::take_final_look(const std::string& position, const Look& look) {
+  if (!spec_.databases.any() || is_partly_done(target_)) return {};
+  for (std::size_t shard = 0; shard < shards(); ++shard) {
+    if (!is_done(shard) && writer(shard).bytes() > 0) feeds_[shard]->seal(position);
+  }
+  if (Result<void> drained = drain(); !drained) return drained;
+  const Result<Target> now = survey(cluster_, spec_.name);
+  if (!now) return now.error();
+  // An empty batch fails if a shard has lost keys in a restart, or if another process has taken over the job.
+  // Either would explain what the survey shows.
+  for (std::size_t shard = 0; shard < shards(); ++shard) {
+    if (!is_done(shard)) feeds_[shard]->seal(position);
+  }
+  Result<void> good = drain();
+  if (good) good = check_can_serve(*now, spec_);
+  return good && look ? look(*now) : good;
+}
+
+Result<LoadCounts> LoadRun::end(const std::string& position, const Look& look) {
+  if (const Result<void> seen = take_final_look(position, look); !seen) return seen.error();
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     if (is_done(shard)) continue;
     const ShardInfo& info = target_.shards[shard].info;

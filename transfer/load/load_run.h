@@ -7,8 +7,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +46,9 @@ class LoadRun {
     bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
     // Updates to the shards' records of flushes. Each is sent with the last batch for its shard.
     std::vector<ShardMark> marks = {};
+    // If set, the result of Target::completed_runs() when the command began. If another load completes after
+    // that, clients may write at once, so this one must not delete or overwrite keys.
+    std::optional<std::set<std::uint64_t>> earlier_runs = {};
   };
 
   // Every function that takes a Target requires that Target::choose_job() has selected this command's job.
@@ -89,9 +94,10 @@ class LoadRun {
   // Waits until the shards have acknowledged all batches.
   Result<void> drain();
 
-  // Sends each shard its last batch, with the remaining content of its writer, and then ends the job. Returns
-  // the counts summed over all shards.
-  Result<LoadCounts> end(const std::string& position);
+  // Sends the remaining content of the writers, takes the final look at the target (final_look.h), and ends
+  // the job. `look` may add checks to that look. Returns the counts summed over all shards.
+  using Look = std::function<Result<void>(const Target& now)>;
+  Result<LoadCounts> end(const std::string& position, const Look& look = {});
   // Returns the keys that already existed during a merge, on all shards. The result is valid once end() has
   // succeeded.
   const ExistingKeys& existing_keys() const { return existing_keys_; }
@@ -102,6 +108,7 @@ class LoadRun {
   LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token);
 
   void clear(const Options& options);
+  Result<void> take_final_look(const std::string& position, const Look& look);
 
   Cluster& cluster_;
   Target target_;

@@ -3,13 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "common/base/text.h"
 #include "transfer/base/times.h"
+#include "transfer/load/final_look.h"
 #include "transfer/load/function_plan.h"
 #include "transfer/load/key_probe.h"
 #include "transfer/load/key_sender.h"
+#include "transfer/load/memory_check.h"
 #include "transfer/load/plan_text.h"
 
 namespace ringhold::transfer {
@@ -71,6 +74,7 @@ class SourceLoad {
     const LoadJob* job = target_.open_job();
     if (is_partly_done(target_) && all_are_complete() && !request_.is_dry_run)
       return end_remaining_shards(job->spec.run);
+    options_.earlier_runs = target_.completed_runs(DatabaseSet::all());
     // A job that has to start over still loads the point in time that its first attempt chose.
     Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
     if (!opened) return opened.error();
@@ -89,6 +93,7 @@ class SourceLoad {
       return free.error();
     if (const Result<void> read = check(); !read) return read.error();
     if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
+    if (const LoadJob* done = job_to_protect(); done != nullptr) return refuse_repetition(*done);
     if (const Result<void> fits = validate(); !fits) {
       report_.failure = fits.error().message;
       return std::move(report_);
@@ -96,8 +101,11 @@ class SourceLoad {
     return request_.is_dry_run ? report_dry_run() : load();
   }
 
-  bool may_try_again() const { return has_other_order_ || (run_ != nullptr && run_->has_lost_steps()); }
-  bool has_other_order() const { return has_other_order_; }
+  bool may_try_again() const {
+    return !why_start_over_.empty() || (run_ != nullptr && run_->has_lost_steps());
+  }
+  // Returns the reason why the next attempt must not resume the job, or an empty string.
+  const std::string& why_start_over() const { return why_start_over_; }
 
  private:
   const Selection& selection() const { return opened_.selection ? *opened_.selection : request_.selection; }
@@ -143,9 +151,28 @@ class SourceLoad {
     return std::move(report_);
   }
 
+  // Returns what is added to each expiry time. `now` is this machine's time.
+  UnixMs deadline_shift(UnixMs now) const {
+    if (request_.ttl_remaining) return now + target_.clock_nearest_to({}).ahead() - opened_.moment;
+    return opened_.is_live && opened_.clock
+               ? target_.clock_nearest_to(*opened_.clock).ahead_of(*opened_.clock)
+               : 0;
+  }
+
+  Result<void> read_source(RecordSink& sink) const { return opened_.source->read(sink); }
+
   Result<void> check() {
     const UnixMs now = cluster_.tasks().wall_ms();
-    const UnixMs later = request_.ttl_remaining ? now - opened_.moment_by_clock : 0;
+    const UnixMs later = deadline_shift(now);
+    counted_at_ = cluster_.tasks().now();
+    expired_until_ = now - later;
+    counted_shift_ = later;
+    std::optional<UnixMs> source_now;
+    if (opened_.clock) source_now = request_.ttl_remaining ? opened_.moment : now + opened_.clock->ahead();
+    if (opened_.is_live && later != 0)
+      progress_.say(fmt::format("the source's clock is {} {} the cluster's; keys keep their time to live",
+                                format_period(std::chrono::milliseconds(std::abs(later))),
+                                later > 0 ? "behind" : "ahead of"));
     progress_.begin("checking");
     // Look up the existing keys only if they must be known in advance, or if the shards' release is too old
     // to report them after the merge.
@@ -155,7 +182,7 @@ class SourceLoad {
                         (request_.is_dry_run || may_ask || !target_.has_level(kLevelOfKeptDeletions));
     KeyProbe probe(cluster_, target_);
     FitCheck fit(cluster_.tasks(), progress_, selection(), target_,
-                 {now - later, opened_.is_foreign, probes ? &probe : nullptr});
+                 {expired_until_, opened_.is_foreign, probes ? &probe : nullptr, source_now});
     if (Result<void> read = opened_.source->read(fit); !read) return read;
     Result<ExistingKeys> found = probe.finish();
     if (!found) return found.error();
@@ -173,15 +200,21 @@ class SourceLoad {
   }
 
   bool is_same_load(const LoadNote& earlier) const {
-    if (opened_.same_if == SameLoad::kByMoment) return earlier.moment == note_.moment;
+    if (opened_.same_if == SameLoad::kByMoment || opened_.same_if == SameLoad::kByFlush)
+      return earlier.moment == note_.moment;
     return opened_.same_if == SameLoad::kAlways || earlier.fingerprint == note_.fingerprint;
+  }
+
+  // A dry run of `import --follow` has its own plan, which recognises a finished import.
+  bool may_be_repetition() const {
+    return !request_.again && !opened_.own_plan && target_.open_job() == nullptr &&
+           target_.filled(options_.spec.databases).any();
   }
 
   // Returns the job that an earlier invocation of this command has completed, or null. A script may repeat
   // the command after it was killed, and loading again would undo what clients have written since.
   const LoadJob* completed_job() const {
-    if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
-      return nullptr;
+    if (!may_be_repetition()) return nullptr;
     for (const TargetShard& shard : target_.shards) {
       const std::optional<LoadJob>& job = shard.job;
       if (job && job->phase == LoadPhase::kDone && job->spec.name == options_.spec.name &&
@@ -189,6 +222,34 @@ class SourceLoad {
         return &*job;
     }
     return nullptr;
+  }
+
+  // Returns a completed job after which this command would probably destroy clients' writes by mistake, or
+  // null. That is the same command line with a source that has changed since, or an import that has followed
+  // the same source until the applications were switched.
+  const LoadJob* job_to_protect() const {
+    const bool destroys =
+        request_.existing == Existing::kReplace || request_.existing == Existing::kOverwrite;
+    if (!destroys || !may_be_repetition() || opened_.same_if == SameLoad::kByFlush) return nullptr;
+    const DatabaseSet filled = target_.filled(options_.spec.databases);
+    for (const TargetShard& shard : target_.shards) {
+      for (const LoadJob& job : shard.status.jobs) {
+        const bool has_followed = job.spec.has_commands && job.spec.title.starts_with(request_.title + " ");
+        if (job.phase == LoadPhase::kDone && job.spec.databases.meets(filled) &&
+            (has_followed || job.spec.name == options_.spec.name))
+          return &job;
+      }
+    }
+    return nullptr;
+  }
+
+  Report refuse_repetition(const LoadJob& job) {
+    report_.fields.flag("loaded", false).time("completed", job.changed_at);
+    report_.failure = fmt::format(
+        "`ringhold {}` was completed at {}, and clients may have written since; nothing was changed. "
+        "To overwrite their writes with what the source has now, say --again",
+        job.spec.title, format_time(job.changed_at));
+    return std::move(report_);
   }
 
   Report report_completed(const LoadJob& job) {
@@ -249,8 +310,8 @@ class SourceLoad {
   Result<void> validate() {
     if (Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free) return free;
     const bool merges = is_merge(request_.existing);
-    if (Result<void> fits = check_fit(contents_, selection(), target_,
-                                      merges ? DatabaseSet() : options_.spec.databases, progress_, report_);
+    if (Result<void> fits =
+            check_fit(contents_, selection(), target_, opened_.is_earlier_state, progress_, report_);
         !fits)
       return fits;
     if (Result<void> allowed = finalize_plan(); !allowed) return allowed;
@@ -259,18 +320,24 @@ class SourceLoad {
     if (!plan) return plan.error();
     functions_ = std::move(*plan);
     options_.spec.has_functions = !functions_.is_empty();
-    return request_.is_dry_run ? predict_errors(merges) : Result<void>();
+    const MemoryQuestion question{.selection = selection(),
+                                  .target = target_,
+                                  .contents = contents_,
+                                  .read = [this](RecordSink& sink) { return read_source(sink); },
+                                  .replaced = merges ? DatabaseSet() : options_.spec.databases,
+                                  .merges = merges,
+                                  .now = expired_until_};
+    if (Result<void> fits = check_memory(cluster_, progress_, question); !fits) return fits;
+    return request_.is_dry_run ? predict_errors() : Result<void>();
   }
 
   // Returns the errors that the command would encounter without --dry-run, so that a dry run can report them.
-  Result<void> predict_errors(bool merges) const {
+  Result<void> predict_errors() const {
     if (job_to_resume() != nullptr || (is_partly_done(target_) && all_are_complete())) return {};
     if (is_partly_done(target_)) return Error{kPartlyDone};
     Result<void> good = LoadRun::check_no_other_job(target_, options_.spec);
     if (good) good = LoadRun::check_existing(target_, options_);
-    if (good) good = LoadRun::check_moves_can_end(target_, options_.spec);
-    // Skip the memory check for a merge. A merge may evict keys, and many of its keys may already exist.
-    return good && !merges ? check_estimated_memory(contents_, target_, options_.spec.databases) : good;
+    return good ? LoadRun::check_moves_can_end(target_, options_.spec) : good;
   }
 
   Report report_dry_run() {
@@ -307,6 +374,28 @@ class SourceLoad {
     return LoadRun::begin(cluster_, progress_, options_);
   }
 
+  Result<void> look_for_keys(const Target& now) {
+    // A resumed job keeps the shift of its first attempt, so its keys have less time left than was counted.
+    const std::chrono::milliseconds lost(std::max<UnixMs>(counted_shift_ - note_.deadlines_later_by, 0));
+    const Delivery delivery{.selection = selection(),
+                            .contents = contents_,
+                            .before = target_,
+                            .counted_at = counted_at_ - lost,
+                            .read = [this](RecordSink& sink) { return read_source(sink); },
+                            .deadlines_later_by = note_.deadlines_later_by,
+                            .may_repeat_keys = opened_.may_repeat_keys};
+    Result<void> found = check_delivered(cluster_, now, run_->spec(), delivery);
+    if (!found) why_start_over_ = found.error().message;
+    return found;
+  }
+
+  // A merge that lacks keys must not be resumed, since that would send nothing. Aborting it deletes no key.
+  Error give_up_merge(const Error& why) {
+    why_start_over_.clear();
+    const Result<void> ended = end_run(cluster_, run_->target(), run_->spec().run, /*is_done=*/false);
+    return Error{fmt::format("{}. Then {}repeat the command", why.message, ended ? "" : "say --abort, and ")};
+  }
+
   Result<Report> load() {
     Result<std::unique_ptr<LoadRun>> run = begin_or_resume();
     if (!run) return run.error();
@@ -317,11 +406,14 @@ class SourceLoad {
                      {note_.deadlines_later_by, {}});
     Result<void> sent = opened_.source->read(sender);
     if (sent) sent = sender.check_order();
-    has_other_order_ = sender.has_other_order();
+    if (sender.has_other_order()) why_start_over_ = "the source gives its keys in another order than before";
     if (sent && !opened_.is_live && opened_.source->fingerprint() != note_.fingerprint)
       sent = Error{"the source has changed while it was read: repeat the command"};
     if (sent) sent = send_functions(*run_, functions_, sender.position());
-    const Result<LoadCounts> counts = sent ? run_->end(sender.position()) : sent.error();
+    const Result<LoadCounts> counts =
+        sent ? run_->end(sender.position(), [this](const Target& now) { return look_for_keys(now); })
+             : sent.error();
+    if (sent && !why_start_over_.empty() && is_merge(request_.existing)) return give_up_merge(counts.error());
     if (!counts) {
       return Error{
           fmt::format("{}. The job stays open: repeat the command to go on, or give it up with --abort",
@@ -341,7 +433,10 @@ class SourceLoad {
   const LoadRequest& request_;
   Target target_;
   bool may_resume_;
-  bool has_other_order_ = false;
+  std::string why_start_over_;
+  MonoTime counted_at_{};     // When `contents_` was counted.
+  UnixMs expired_until_ = 0;  // The FitCheck::Options::now of that count.
+  UnixMs counted_shift_ = 0;  // The deadline_shift() of that count.
   OpenedSource opened_;
   Contents contents_;
   // The keys that KeyProbe has found in both the source and the cluster, until they are moved into `plan_`.
@@ -365,9 +460,9 @@ Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadReque
     SourceLoad load(cluster, progress, request, std::move(*target), may_resume);
     Result<Report> report = load.run(open);
     if (report || !load.may_try_again() || attempt == limits::kLoadAttempts) return report;
-    may_resume = !load.has_other_order();
-    progress.warn(may_resume ? "a shard has lost a part of what it was sent: beginning again"
-                             : "the source gives its keys in another order than before: beginning again");
+    may_resume = load.why_start_over().empty();
+    progress.warn((may_resume ? "a shard has lost a part of what it was sent" : load.why_start_over()) +
+                  ": beginning again");
   }
 }
 

@@ -1,6 +1,6 @@
 // Runs a whole restore, or an import without --follow, in these stages:
 //
-//   look at the target ─▶ check the source ─▶ plan ─▶ begin the job, or go on with it ─▶ send ─▶ end
+//   look at the target ─▶ check the source ─▶ plan ─▶ begin the job, or go on with it ─▶ send ─▶ look ─▶ end
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,7 @@ namespace ringhold::transfer {
 enum class SameLoad : std::uint8_t {
   kByFingerprint,
   kByMoment,  // Compare the point in time, because the archive may have new objects for the same time.
+  kByFlush,   // Like kByMoment, but another point in time is another flush, which the user means to undo too.
   kAlways,    // Always a repetition. This is used for relative times, such as --to '5 minutes ago'.
 };
 
@@ -32,6 +33,10 @@ struct OpenedSource {
   bool is_foreign = false;
   // True if the source changes while it is read. An interrupted import of such a source cannot be resumed.
   bool is_live = false;
+  bool may_repeat_keys = false;  // True if the source may yield a key twice.
+  // The clock by which the source's keys expire, or nullopt if that is the target's own clock. The keys of a
+  // live source keep their time to live. Other keys keep their expiry times.
+  std::optional<ClockOffset> clock = {};
   SameLoad same_if = SameLoad::kByFingerprint;
   // True if the source is an earlier state of a Ringhold cluster. Loading more databases than the user
   // intended would then undo writes.

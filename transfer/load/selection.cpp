@@ -60,6 +60,18 @@ Result<void> Selection::add_databases(std::string_view text) {
   return {};
 }
 
+void Selection::add_database_of_url(SourceDatabase database) {
+  if (!chooses_databases()) database_of_url_ = database;
+  selected_numbers_.insert(database);
+}
+
+void Selection::take_only_units(const SlotSet& units) {
+  units_ = units;
+  DatabaseSet others = DatabaseSet::all();
+  for_each_unit(units, [&others](std::uint32_t unit) { others.remove(database_of(first_slot_of(unit))); });
+  leave_out(others);
+}
+
 Result<void> Selection::set_match(const std::string& pattern) {
   Result<Glob> glob = Glob::parse(pattern);
   if (!glob) return glob.error();
@@ -196,6 +208,7 @@ std::string Selection::text() const {
   for (const auto& [from, to] : renamings_) add(source_database_name(from) + "=" + name_of(to));
   if (!source_tenant_.empty()) text += " --tenant " + source_tenant_;
   if (target_tenant_ != source_tenant_) text += "=" + target_tenant_;
+  if (!shard_.empty()) text += " --shard " + shard_;
   return match_ ? fmt::format("{} --match '{}'", text, pattern_) : text;
 }
 

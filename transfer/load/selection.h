@@ -6,7 +6,9 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "cluster/topology/slot_set.h"
 #include "common/base/glob.h"
 #include "common/tenants/tenants.h"
 #include "transfer/base/records.h"
@@ -18,6 +20,10 @@ class Selection {
   // Parses the argument of --database, a comma-separated list. "3" selects database 3, and "0=one-redis"
   // renames database 0.
   Result<void> add_databases(std::string_view text);
+  // Selects the database that the source's URL names.
+  void add_database_of_url(SourceDatabase database);
+  // Returns that database, unless --database selects databases too.
+  std::optional<SourceDatabase> database_of_url() const { return database_of_url_; }
   Result<void> set_match(const std::string& pattern);
   // Parses the argument of --skip, a comma-separated list of the kinds of incompatible keys to leave out.
   Result<void> add_skipped(std::string_view text);
@@ -29,6 +35,14 @@ class Selection {
   // Redirects the keys for database 0 to the one-redis database. This is used when the target address is a
   // proxy's --one-redis address.
   Result<void> redirect_to_one_redis();
+
+  // Records the argument of --shard. The caller finds the shard's slots, and passes them to
+  // take_only_units().
+  void set_shard(std::string name) { shard_ = std::move(name); }
+  const std::string& shard() const { return shard_; }
+  // Excludes all other slots and unsharded databases of a Ringhold source.
+  void take_only_units(const SlotSet& units);
+  SlotSet units() const { return units_.value_or(~SlotSet()); }
 
   // Parses the argument of --tenant: "shop", or "shop=copy" if the tenant has a different name in the target.
   // --database then refers to the tenant's own database numbers.
@@ -55,7 +69,8 @@ class Selection {
     return number ? takes_number(*number) : tenant_database_targets_.contains(database);
   }
   bool takes(SourceDatabase database, std::string_view key) const {
-    return takes(database) && (!match_ || match_->matches(key));
+    return takes(database) && (!match_ || match_->matches(key)) &&
+           (!units_ || (*units_)[unit_of(slot_of(key, own_database(database)))]);
   }
   // Returns the target of a source database. Returns nullopt if Ringhold has no such database, or if another
   // source database is renamed to that target.
@@ -82,11 +97,13 @@ class Selection {
   std::set<SourceDatabase> named_databases() const;
   bool chooses_databases() const { return !selected_numbers_.empty(); }
   bool has_match() const { return match_.has_value(); }
+  // True if only some keys of a database may be selected. The database must then not be emptied.
+  bool splits_databases() const { return has_match() || !shard_.empty(); }
   bool has_database_filter() const { return !selected_numbers_.empty() || !source_tenant_.empty(); }
   // True if nothing is filtered or renamed. Only then does a restore include all tenants.
   bool takes_all() const { return !is_partial() && renamings_.empty(); }
   // Returns true if only a part of the source is selected. The function libraries are then left unchanged.
-  bool is_partial() const { return has_match() || has_database_filter(); }
+  bool is_partial() const { return splits_databases() || has_database_filter(); }
   bool skips(IncompatibilityKind reason) const { return skipped_reasons_.contains(reason); }
   // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal
   // selections give equal text.
@@ -108,6 +125,9 @@ class Selection {
   std::set<SourceDatabase> selected_numbers_;
   std::map<SourceDatabase, Database> renamings_;
   DatabaseSet excluded_databases_;
+  std::optional<SourceDatabase> database_of_url_;
+  std::string shard_;
+  std::optional<SlotSet> units_;
   bool is_redirected_ = false;
   std::string pattern_;
   std::optional<Glob> match_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 namespace ringhold::transfer {
@@ -65,6 +66,21 @@ bool Target::has_level(ReleaseLevel level) const {
   return std::ranges::all_of(shards, [level](const TargetShard& shard) { return shard.info.level >= level; });
 }
 
+ClockOffset Target::clock_nearest_to(const ClockOffset& other) const {
+  const auto distance = [&other](const TargetShard& shard) { return std::abs(shard.clock.ahead_of(other)); };
+  return std::ranges::min_element(shards, {}, distance)->clock;
+}
+
+std::set<std::uint64_t> Target::completed_runs(DatabaseSet databases) const {
+  std::set<std::uint64_t> runs;
+  for (const TargetShard& shard : shards) {
+    for (const LoadJob& job : shard.status.jobs) {
+      if (job.phase == LoadPhase::kDone && job.spec.databases.meets(databases)) runs.insert(job.spec.run);
+    }
+  }
+  return runs;
+}
+
 Result<LoadStatus> load_status(ShardLink& link, std::chrono::microseconds timeout) {
   const std::string_view words[] = {"LOAD", "STATUS", link.shard().id};
   const Result<ReplyValue> reply = link.call(words, timeout);
@@ -79,19 +95,32 @@ Result<LoadStatus> load_status(ShardLink& link, std::chrono::microseconds timeou
 
 namespace {
 
+// A shard reports its archive time, which may have been pushed ahead of its clock, and then stands still. In
+// that case the clock is not known, and is assumed to be right.
+ClockOffset shard_clock(Tasks& tasks, ShardLink& link, UnixMs shown, UnixMs asked) {
+  constexpr auto kPause = std::chrono::milliseconds(100);
+  const ClockOffset offset = ClockOffset::of(shown, asked, tasks.wall_ms());
+  if (offset.ahead() <= 0) return offset;
+  tasks.sleep(kPause);
+  const Result<ShardInfo> later = link.info();
+  return later && later->time - shown >= kPause.count() / 2 ? offset : ClockOffset();
+}
+
 Result<void> survey_shards(Cluster& cluster, Target& target) {
   target.shards.assign(target.layout.shards.size(), {});
   const Layout& layout = target.layout;
   const auto survey_one = [&](std::size_t index) -> Result<void> {
     ShardLink link(cluster, layout.shards[index]);
+    const UnixMs asked = cluster.tasks().wall_ms();
     const Result<ShardInfo> info = link.info();
     if (!info && layout.units_of(index).none() && layout.topology->shards[index].leaves)
       return Error{fmt::format("{}. It is empty: `ringhold cluster forget {}` removes it",
                                info.error().message, link.shard().name)};
     if (!info) return info.error();
+    const ClockOffset clock = shard_clock(cluster.tasks(), link, info->time, asked);
     Result<LoadStatus> status = load_status(link);
     if (!status) return status.error();
-    target.shards[index] = {link.shard(), *info, std::move(*status)};
+    target.shards[index] = {link.shard(), *info, std::move(*status), std::nullopt, clock};
     return {};
   };
   return cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, survey_one);

@@ -4,11 +4,13 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "common/types/value_type.h"
 #include "dataserver/load/load_job.h"
 #include "transfer/cluster/cluster.h"
+#include "transfer/load/clock_offset.h"
 
 namespace ringhold::transfer {
 
@@ -21,6 +23,7 @@ struct TargetShard {
   ShardInfo info;
   LoadStatus status;
   std::optional<LoadJob> job = {};  // The job from `status` that Target::choose_job() has selected.
+  ClockOffset clock = {};           // The clock by which the shard's keys expire.
 };
 
 struct Target {
@@ -38,6 +41,10 @@ struct Target {
   // Returns the subset of `databases` for which preexisting_keys() is not 0.
   DatabaseSet in_use(DatabaseSet databases) const;
   bool has_level(ReleaseLevel level) const;
+  // Returns the clock of the shard that differs least from `other`.
+  ClockOffset clock_nearest_to(const ClockOffset& other) const;
+  // Returns the attempts (LoadSpec::run) in these databases that some shard has ended with success.
+  std::set<std::uint64_t> completed_runs(DatabaseSet databases) const;
   // True if the shard that owns `key` supports expiry times on hash fields.
   bool knows_field_deadlines(std::string_view key, Database database) const {
     return can_hold(shards[layout.owner(key, database)].info.level, kTimedHashNeeds);

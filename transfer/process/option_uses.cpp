@@ -36,11 +36,12 @@ void add_job_uses(const Request& request, std::vector<OptionUse>& uses) {
     uses.push_back({names, goes_on, "with --abort or --finish"});
     uses.push_back({names, has_source, "without a SOURCE"});
   }
-  uses.insert(uses.end(),
-              {{"no-users", goes_on, "with --abort"},
-               {"database tenant match", has_source || !goes_on, "without a SOURCE", IfUnused::kRefuse},
-               {"database tenant match", request.job.empty(), "with --job, which names the job exactly"},
-               {"keep no-snapshot", !request.abort, "with --abort"}});
+  uses.insert(
+      uses.end(),
+      {{"no-users", goes_on, "with --abort"},
+       {"database tenant match shard", has_source || !goes_on, "without a SOURCE", IfUnused::kRefuse},
+       {"database tenant match shard", request.job.empty(), "with --job, which names the job exactly"},
+       {"keep no-snapshot", !request.abort, "with --abort"}});
 }
 
 void add_archive_uses(const Request& request, std::vector<OptionUse>& uses) {

@@ -72,7 +72,7 @@ constexpr VerbHelp kVerbs[] = {
 
 // The rarely used options. --help only names them, and --help-all explains them.
 constexpr std::string_view kRareOptions =
-    "snapshot-every give-up-after no-snapshot force again job forget no-users ttl skip partial cluster "
+    "snapshot-every give-up-after no-snapshot force again job forget no-users ttl skip partial cluster shard "
     "allow-cut-end s3-endpoint s3-region s3-credentials s3-host-style s3-kms-key s3-ca source-user "
     "sentinel-password-file source-ca source-cert source-key target-user target-ca target-cert target-key "
     "one-redis-as format no-field-deadlines json work-dir addr ca cert key user config "
@@ -257,6 +257,11 @@ class Parser {
 
   void declare_restore() {
     declare_load();
+    line_.each("shard", "Only the keys of this shard, which `ringhold cluster forget` has given up",
+               [this](const std::string& name) {
+                 request_.load.selection.set_shard(name);
+                 return Result<void>();
+               });
     line_.flag("users", request_.users, "Also bring back the users and revocations; none is removed");
     line_.flag(
         "no-users", request_.no_users,
@@ -408,6 +413,11 @@ class Parser {
         {replace_ && r.load.selection.has_match() && r.verb != Verb::kExport,
          r.follow ? "--replace would also delete the keys that do not match: leave out --replace or --match"
                   : "--replace would also delete the keys that do not match: say --merge overwrite"},
+        {!r.load.selection.shard().empty() && replace_,
+         "--replace would also delete the keys of the other shards: say --merge keep"},
+        {!r.load.selection.shard().empty() &&
+             (!r.load.selection.source_tenant().empty() || equals_ignore_case(r.to, kBeforeFlush)),
+         "--shard goes neither with --tenant nor with --to before-flush"},
         {r.abort && (r.follow || r.finish), "--abort goes neither with --follow nor with --finish"},
         {ends_a_load() && r.load.is_dry_run, "--dry-run goes neither with --abort nor with --finish"},
         {r.finish && r.follow, "say --follow or --finish, not both"},

@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/text.h"
 #include "transfer/load/key_sender.h"
+#include "transfer/load/memory_check.h"
 #include "transfer/redis/copies.h"
 #include "transfer/redis/limits.h"
 
@@ -142,8 +143,12 @@ Result<void> Applier::replace_copy(std::size_t master) {
   const Target target = survey_with_retries(following_.cluster, progress, run_.spec().name);
   progress.begin("checking");
   FitCheck fit(tasks_, progress, following_.selection, target, {});
-  MastersSink sink(following_.source, fit, replication->copy->size());
-  if (const Result<RdbSummary> read = sink.read_copy(master, *replication->copy); !read) return read.error();
+  const auto read_copy = [&](RecordSink& sink) -> Result<void> {
+    const Result<RdbSummary> read =
+        MastersSink(following_.source, sink, replication->copy->size()).read_copy(master, *replication->copy);
+    return read ? Result<void>() : read.error();
+  };
+  if (good = read_copy(fit); !good) return good;
   if (const DatabaseSet others = without(fit.contents().databases, run_.spec().databases); others.any())
     return Error{
         fmt::format("the source now has keys for {}, which this import has left to the cluster's own keys",
@@ -151,7 +156,12 @@ Result<void> Applier::replace_copy(std::size_t master) {
   Report report;
   good = check_not_emptied(following_.cluster, target, following_.source.slots(master), fit.contents().keys);
   if (good)
-    good = check_fit(fit.contents(), following_.selection, target, run_.spec().databases, progress, report);
+    good =
+        check_fit(fit.contents(), following_.selection, target, /*is_earlier_state=*/false, progress, report);
+  if (good) good = check_all_left_out_are_known(fit.contents());
+  if (good)
+    good = check_memory(following_.cluster, progress,
+                        {following_.selection, target, fit.contents(), read_copy, run_.spec().databases});
   if (!good) return good;
   for (const std::string& line : report.lines) progress.warn(line);
   return load_copy(master, replication, fit.contents());
@@ -159,10 +169,6 @@ Result<void> Applier::replace_copy(std::size_t master) {
 
 Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replication>& replication,
                                 const Contents& contents) {
-  if (!contents.has_all_left_out)
-    return Error{
-        fmt::format("an import that follows can leave out at most {}: narrow it with --match or --database",
-                    counted(limits::kIncompatibleKeysKeptMax, "key"))};
   const SlotSet* slots = following_.source.slots(master);
   masters_[master] = Master();
   masters_[master].replication = replication;

@@ -64,12 +64,15 @@ Result<void> MastersSink::take(const Record& record) {
 Result<void> MastersSink::take_library(std::string_view code) {
   const bool is_new = library_checksums_.insert(checksum(code)).second;
   if (master_ == 0) return inner().take_library(code);
-  if (is_new && has_read_first_)
-    inner().warn(
-        fmt::format("the library '{}' of {} is left out: functions come from {}, which has other ones",
-                    printable(code.substr(0, code.find('\n'))), source_.address(master_).text(),
-                    source_.address(0).text()));
-  return {};
+  if (!is_new || !has_read_first_) return {};
+  return inner().take_incompatible(0, code.substr(0, code.find('\n')),
+                                   library_of_other_master(source_, master_));
+}
+
+Incompatibility library_of_other_master(const RedisSource& source, std::size_t master) {
+  return {IncompatibilityKind::kFunction,
+          fmt::format("{} has it, but functions come from {}, which has other ones",
+                      source.address(master).text(), source.address(0).text())};
 }
 
 std::uint64_t copied_keys(const Target& target) {
@@ -92,6 +95,13 @@ Result<void> check_not_emptied(Cluster& cluster, const Target& target, const Slo
       "keys were kept. To use them, say `ringhold import --finish --force`; to take the source as it is, say "
       "`ringhold import --abort` and import again",
       counted(keys, "key"), counted(*present, "key"))};
+}
+
+Result<void> check_all_left_out_are_known(const Contents& contents) {
+  if (contents.has_all_left_out) return {};
+  return Error{
+      fmt::format("an import that follows can leave out at most {}: narrow it with --match or --database",
+                  counted(limits::kIncompatibleKeysKeptMax, "key"))};
 }
 
 Result<void> scan_shard(ShardLink& link, Database database,

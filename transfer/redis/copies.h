@@ -14,7 +14,8 @@
 namespace ringhold::transfer {
 
 // Forwards the records of several masters as if they came from one source. Each master of a Redis Cluster has
-// its own function libraries, and only the first master's libraries are forwarded.
+// its own function libraries, and only the first master's libraries are forwarded. Any other library counts
+// as incompatible.
 class MastersSink final : public ForwardingSink {
  public:
   // `bytes` is the total size of the RDB files that will be read. The referenced objects must outlive the
@@ -41,6 +42,9 @@ class MastersSink final : public ForwardingSink {
   std::set<std::uint64_t> library_checksums_;  // The checksums of the libraries seen so far.
 };
 
+// Returns the reason for leaving out a library that `master` has, and the first master lacks.
+Incompatibility library_of_other_master(const RedisSource& source, std::size_t master);
+
 // Returns the number of keys that the open job has loaded into the target.
 std::uint64_t copied_keys(const Target& target);
 // Returns an error if a master's new full copy, which has `keys` keys, is less than half as large as the data
@@ -48,6 +52,9 @@ std::uint64_t copied_keys(const Target& target);
 // compare with all of the job's keys.
 Result<void> check_not_emptied(Cluster& cluster, const Target& target, const SlotSet* slots,
                                std::uint64_t keys);
+
+// Returns an error if --skip leaves out more keys than an import that follows can remember.
+Result<void> check_all_left_out_are_known(const Contents& contents);
 
 // Calls `visit` with the keys that a shard has in `database`, in batches.
 Result<void> scan_shard(ShardLink& link, Database database,

@@ -5,7 +5,9 @@
 #include <limits>
 #include <utility>
 
+#include "transfer/load/final_look.h"
 #include "transfer/redis/limits.h"
+#include "transfer/redis/source_state.h"
 
 namespace ringhold::transfer {
 
@@ -88,6 +90,7 @@ Result<CutOver::Refusal> CutOver::decide_on_request(bool is_forced) {
   if (!refusal || is_forced) return refusal ? Refusal() : refusal;
   if (!refusal->empty()) return *refusal + kForceAdvice;
   const std::uint64_t copies = applier_.copies();
+  if (refusal = check_both_sides(); !refusal || !refusal->empty()) return refusal;
   const auto deletes = following_.source.delete_statistics();
   const auto is_written_to = [&] {
     for (std::size_t master = 0; master < first.size(); ++master) {
@@ -107,6 +110,19 @@ Result<CutOver::Refusal> CutOver::decide_on_request(bool is_forced) {
     return Refusal(
         "the source is still being written to: stop the application's writes there, then repeat the command");
   return refusal->empty() ? Refusal() : *refusal + kForceAdvice;
+}
+
+Result<CutOver::Refusal> CutOver::check_both_sides() {
+  Result<void> good;
+  const Result<void> ran = run_while_applying([&] {
+    const Result<Target> target = survey(following_.cluster);
+    const Result<SourceState> state = target ? SourceState::read(tasks_, following_.source) : target.error();
+    good = state ? state->check_can_be_followed(following_.selection, *target) : state.error();
+    if (!good) good = Error{good.error().message + ". To finish all the same, say --force"};
+    if (good) good = check_can_serve(*target, run_.spec());
+  });
+  if (!ran) return ran.error();
+  return good ? Refusal() : good.error().message;
 }
 
 Result<CutOver::Refusal> CutOver::wait_for_stale_keys() {

@@ -40,6 +40,9 @@ class CutOver {
   // Runs `work` in another task, and keeps the applier running until `work` ends.
   Result<void> run_while_applying(const std::function<void()>& work);
   Result<Refusal> decide_on_request(bool is_forced);
+  // Checks again what was checked when the import began. Clocks may have drifted, and the source may have got
+  // keys that the URL leaves behind.
+  Result<Refusal> check_both_sides();
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
   // Waits until no key's value remains to be fetched (stale_keys.h), or until the number of such keys stops
   // falling.

@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "transfer/base/times.h"
+#include "transfer/load/memory_check.h"
 #include "transfer/load/plan_text.h"
 #include "transfer/redis/copies.h"
 #include "transfer/redis/cut_over.h"
 #include "transfer/redis/follow_monitor.h"
 #include "transfer/redis/limits.h"
+#include "transfer/redis/source_state.h"
 
 namespace ringhold::transfer {
 
@@ -96,6 +98,7 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
 // source's, and again at each FUNCTION FLUSH and each new full copy.
 Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                 const RedisSource& source, const Contents& contents, Report& report) {
+  if (const Result<void> known = check_all_left_out_are_known(contents); !known) return known.error();
   const Selection& selection = request.selection;
   SourceScope scope{.spare = source.targets(selection), .has_all_functions = !selection.is_partial()};
   if (selection.chooses_databases()) scope.needed = scope.spare;
@@ -211,7 +214,10 @@ class FollowAttempt {
     if (Result<void> chosen = check_selection_to_follow(request_, source_); !chosen) return chosen;
     if (Result<void> allowed = LoadRun::check_no_other_job(target, options.spec); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
-    is_failure_temporary_ = !good && !is_first && !source_.resharding();
+    const Result<SourceState> state = good ? SourceState::read(tasks_, source_) : good.error();
+    is_failure_temporary_ = !state && !is_first && !source_.resharding();
+    good = state ? state->check_can_be_followed(request_.selection, target) : state.error();
+    options.earlier_runs = target.completed_runs(DatabaseSet::all());
     if (good) good = receive_copies();
     if (!good) return good;
     std::vector<std::shared_ptr<Replication>> copies;
@@ -271,12 +277,16 @@ class FollowAttempt {
     progress_.begin("checking");
     std::uint64_t bytes = 0;
     for (const std::shared_ptr<Replication>& copy : copies) bytes += copy->copy->size();
+    const auto read_copies = [&](RecordSink& inner) -> Result<void> {
+      MastersSink sink(source_, inner, bytes);
+      for (std::size_t master = 0; master < copies.size(); ++master) {
+        if (const Result<RdbSummary> read = sink.read_copy(master, *copies[master]->copy); !read)
+          return read.error();
+      }
+      return {};
+    };
     FitCheck fit(tasks_, progress_, request_.selection, target, {});
-    MastersSink sink(source_, fit, bytes);
-    for (std::size_t master = 0; master < copies.size(); ++master) {
-      if (const Result<RdbSummary> read = sink.read_copy(master, *copies[master]->copy); !read)
-        return read.error();
-    }
+    if (const Result<void> read = read_copies(fit); !read) return read.error();
     Result<void> good = check_not_emptied(cluster_, target, nullptr, fit.contents().keys);
     Result<LoadPlan> plan =
         good ? plan_following(cluster_, target, request_, source_, fit.contents(), report_) : good.error();
@@ -289,7 +299,11 @@ class FollowAttempt {
           "leaving {} alone, where only the cluster has keys; a write of the source there would "
           "stop the import. Empty databases take no writes until --finish, unless --database leaves them out",
           describe(left, plan_.tenants)));
-    good = check_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
+    good =
+        check_fit(fit.contents(), request_.selection, target, /*is_earlier_state=*/false, progress_, report_);
+    if (good)
+      good = check_memory(cluster_, progress_,
+                          {request_.selection, target, fit.contents(), read_copies, options.spec.databases});
     if (!good) return good.error();
     return std::move(fit.contents());
   }

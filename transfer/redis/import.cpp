@@ -15,6 +15,7 @@
 #include "transfer/redis/record_spool.h"
 #include "transfer/redis/redis_commands.h"
 #include "transfer/redis/replica_connection.h"
+#include "transfer/redis/source_state.h"
 
 namespace ringhold::transfer {
 
@@ -30,21 +31,39 @@ class SpooledRedis {
         progress_(progress),
         selection_(selection),
         scans_(options.scan),
+        has_sentinels_(!options.url.sentinel_name.empty()),
         space_{tasks, options.work_dir},
         source_(tasks, options) {}
 
   RedisSource& source() { return source_; }
   UnixMs moment() const { return moment_; }
 
-  // A Redis Cluster is checked for resharding before and after the fetch, because keys that move between
-  // masters could be missed.
+  // Precondition of both: fetch() has succeeded.
+  const SourceState& state() const { return state_; }
+  const std::optional<ClockOffset>& clock() const { return clock_; }
+
+  // The masters are checked before and after the fetch. Keys that move between masters could be missed, and
+  // a node that has restarted or lost its role may have answered with only some of its keys.
   Result<void> fetch() {
     if (moment_ != 0) return {};
     Result<void> done = source_.discover();
-    if (done && source_.shape().is_cluster) done = source_.confirm_masters();
+    if (done) done = confirm_masters();
+    if (done) done = check_source();
     moment_ = tasks_.wall_ms();
     if (done) done = scans_ ? scan_masters() : copy_masters();
-    return done && source_.shape().is_cluster ? source_.confirm_masters() : done;
+    if (done) done = confirm_masters();
+    if (!done) return done;
+    // A complete copy stays valid if its master has gone since.
+    const Result<SourceState> after = SourceState::read(tasks_, source_);
+    if (!after) return scans_ ? after.error() : Result<void>();
+    if (done = after->check_is_still(state_, scans_); !done) return done;
+    const Result<std::optional<ClockOffset>> clock = after->clock(selection_);
+    if (!clock) return clock.error();
+    const std::optional<ClockOffset>& later = *clock;
+    if (clock_ && later && later->ahead_of(*clock_) != 0)
+      return Error{
+          "the source's clock has jumped while it was read; nothing was changed. Repeat the command"};
+    return {};
   }
 
   Result<void> read(RecordSink& sink) {
@@ -58,6 +77,22 @@ class SpooledRedis {
   }
 
  private:
+  Result<void> confirm_masters() {
+    return has_sentinels_ ? source_.check_no_failover() : source_.confirm_masters();
+  }
+
+  Result<void> check_source() {
+    Result<SourceState> state = SourceState::read(tasks_, source_);
+    if (!state) return state.error();
+    state_ = std::move(*state);
+    const Result<std::optional<ClockOffset>> clock = state_.clock(selection_);
+    if (!clock) return clock.error();
+    clock_ = *clock;
+    const Result<void> whole = state_.check_nothing_is_left_behind(selection_);
+    // A replica without a link refuses PSYNC by itself.
+    return whole && scans_ ? state_.check_is_current() : whole;
+  }
+
   std::uint64_t copied_bytes() const {
     std::uint64_t bytes = 0;
     for (const std::unique_ptr<Spool>& copy : copies_) bytes += copy == nullptr ? 0 : copy->size();
@@ -98,7 +133,7 @@ class SpooledRedis {
       for (const auto& [database, keys] : reader->databases(selection_, progress_)) keys_ += keys;
       readers.push_back(std::move(*reader));
     }
-    Result<void> done = selection_.is_partial() ? Result<void>() : keep_libraries(readers.front());
+    Result<void> done = selection_.is_partial() ? Result<void>() : keep_libraries(readers);
     for (KeyReader& reader : readers) {
       for (const auto& [database, keys] : reader.databases(selection_, progress_)) {
         if (done) done = scan_database(reader, database);
@@ -107,11 +142,19 @@ class SpooledRedis {
     return done;
   }
 
-  Result<void> keep_libraries(KeyReader& reader) {
-    const Result<std::vector<std::string>> codes = reader.libraries(progress_);
-    if (!codes) return codes.error();
-    for (const std::string& code : *codes) {
-      if (Result<void> kept = records_->take_library(code); !kept) return kept;
+  Result<void> keep_libraries(std::vector<KeyReader>& readers) {
+    std::set<std::string> known;
+    for (std::size_t master = 0; master < readers.size(); ++master) {
+      const Result<std::vector<std::string>> codes = readers[master].libraries(selection_, progress_);
+      if (!codes) return codes.error();
+      for (const std::string& code : *codes) {
+        if (!known.insert(code).second) continue;
+        Result<void> kept = master == 0
+                                ? records_->take_library(code)
+                                : records_->take_incompatible(0, code.substr(0, code.find('\n')),
+                                                              library_of_other_master(source_, master));
+        if (!kept) return kept;
+      }
     }
     return {};
   }
@@ -129,8 +172,11 @@ class SpooledRedis {
   Progress& progress_;
   const Selection& selection_;
   bool scans_;
+  bool has_sentinels_;
   SpoolSpace space_;
   RedisSource source_;
+  SourceState state_;  // Before the fetch.
+  std::optional<ClockOffset> clock_;
   UnixMs moment_ = 0;
   std::vector<std::unique_ptr<Spool>> copies_;  // The RDB file of each master.
   std::optional<RecordSpool> records_;
@@ -202,14 +248,17 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
     };
   }
   Result<Report> report = load_source(
-      cluster, progress, request, [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
+      cluster, progress, request, [&](const Target& target, UnixMs /*moment*/) -> Result<OpenedSource> {
         Result<void> good = redis.fetch();
         if (good && options.follow) good = check_selection_to_follow(request, redis.source());
+        if (good && options.follow) good = redis.state().check_can_be_followed(request.selection, target);
         if (!good) return good.error();
         return OpenedSource{.source = std::make_unique<SpooledRedisSource>(redis),
                             .moment = redis.moment(),
                             .moment_by_clock = redis.moment(),
                             .is_live = true,
+                            .may_repeat_keys = options.scan,
+                            .clock = redis.clock(),
                             .same_if = SameLoad::kAlways,
                             .own_plan = own_plan};
       });

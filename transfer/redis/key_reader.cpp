@@ -10,30 +10,66 @@
 #include "transfer/files/rdb_records.h"
 #include "transfer/redis/limits.h"
 #include "transfer/redis/range_reader.h"
+#include "transfer/redis/source_state.h"
 
 namespace ringhold::transfer {
 
 Result<KeyReader> KeyReader::open(Tasks& tasks, RedisSource& source, std::size_t master) {
   Result<RedisNode> node = source.connect(Address(source.address(master)));
+  const UnixMs asked = tasks.wall_ms();
   Result<RedisInfo> info = node ? node->info() : node.error();
   if (!info) return info.error();
+  const std::optional<ClockOffset> clock = read_clock(tasks, *node, *info, asked);
   const Result<ReplyValue> probe = node->try_call({"PEXPIRETIME", "ringhold"});
   if (!probe) return probe.error();
-  KeyReader reader(tasks, std::move(*node), std::move(*info));
+  KeyReader reader(tasks, source, std::move(*node), std::move(*info));
+  reader.clock_ = clock.value_or(ClockOffset());
   reader.has_exact_deadlines_ =
       !probe->is_error() || has_code(*probe, "MOVED") || has_code(*probe, "CLUSTERDOWN");
+  if (const Result<void> probed = reader.info_.has_keyspace() ? Result<void>() : reader.probe_databases();
+      !probed)
+    return probed.error();
   return reader;
+}
+
+// Finds the databases of a node whose INFO does not list them, by selecting one after the other.
+Result<void> KeyReader::probe_databases() {
+  // A proxy that ignores SELECT accepts any number, and would return the same keys for each.
+  const Result<ReplyValue> absurd = node_.try_call({"SELECT", "2000000000"});
+  if (!absurd) return absurd.error();
+  hides_databases_ = !absurd->is_error() || has_code(*absurd, "NOPERM");
+  for (SourceDatabase database = 0; !hides_databases_ && database < limits::kProbedDatabasesMax; ++database) {
+    const Result<bool> selected = select(database);
+    if (!selected || !*selected) return selected ? Result<void>() : selected.error();
+    const Result<ReplyValue> size = node_.try_call({"DBSIZE"});
+    if (!size) return size.error();
+    if (size->is_error() || size->integer > 0)
+      databases_[database] = static_cast<std::uint64_t>(size->integer);
+  }
+  return {};
+}
+
+Result<void> KeyReader::keep_connected() {
+  if (!node_.connection().is_closed()) return {};
+  Result<RedisNode> node = source_->connect(node_.address());
+  const Result<RedisInfo> info = node ? node->info() : node.error();
+  if (!info) return info.error();
+  if (info->text("run_id") != info_.text("run_id") || info->text("role") != info_.text("role"))
+    return Error{
+        fmt::format("{} has restarted or changed its role: repeat the command", node_.address().text())};
+  node_ = std::move(*node);
+  database_ = 0;
+  return {};
 }
 
 std::map<SourceDatabase, std::uint64_t> KeyReader::databases(const Selection& selection,
                                                              Progress& progress) const {
-  std::map<SourceDatabase, std::uint64_t> databases = info_.databases();
+  std::map<SourceDatabase, std::uint64_t> databases = databases_;
   databases.try_emplace(0);
   for (const SourceDatabase named : selection.named_databases()) databases.try_emplace(named);
   std::erase_if(databases,
                 [&](const auto& one) { return one.first == kOneRedisSource || !selection.takes(one.first); });
-  // Do not try every database, because a proxy that ignores SELECT would return the same keys for each.
-  if (!info_.has_keyspace() && !selection.chooses_databases()) {
+  if (hides_databases_ && !selection.chooses_databases()) {
     progress.warn(fmt::format(
         "{} does not say which databases have keys, so only database 0 and those of --database are read",
         node_.address().text()));
@@ -42,11 +78,12 @@ std::map<SourceDatabase, std::uint64_t> KeyReader::databases(const Selection& se
 }
 
 Result<bool> KeyReader::select(SourceDatabase database) {
+  if (const Result<void> connected = keep_connected(); !connected) return connected.error();
   if (database == database_) return true;
   const Result<ReplyValue> reply = node_.try_call({"SELECT", std::to_string(database)});
   if (!reply) return reply.error();
   const bool may_have_keys =
-      info_.databases().contains(database) || (!info_.has_keyspace() && has_code(*reply, "NOPERM"));
+      databases_.contains(database) || (!info_.has_keyspace() && has_code(*reply, "NOPERM"));
   if (reply->is_error() && may_have_keys) return node_.refusal("SELECT", *reply);
   if (!reply->is_error()) database_ = database;
   return !reply->is_error();
@@ -145,7 +182,7 @@ Result<std::optional<UnixMs>> KeyReader::receive_deadline() {
   if (!reply) return reply.error();
   if (reply->is_error()) return node_.refusal("to tell a deadline", *reply);
   if (reply->integer < 0) return reply->integer == -1 ? std::optional(kNoDeadline) : std::nullopt;
-  const UnixMs base = has_exact_deadlines_ ? 0 : tasks_->wall_ms();
+  const UnixMs base = has_exact_deadlines_ ? 0 : tasks_->wall_ms() + clock_.ahead();
   return std::optional(base +
                        std::clamp<UnixMs>(reply->integer, 1, std::numeric_limits<UnixMs>::max() - base));
 }
@@ -187,13 +224,19 @@ Result<void> KeyReader::read_large(const std::string& key, std::uint64_t bytes, 
             : Result<void>();
 }
 
-Result<std::vector<std::string>> KeyReader::libraries(Progress& progress) {
+Result<std::vector<std::string>> KeyReader::libraries(const Selection& selection, Progress& progress) {
+  if (const Result<void> connected = keep_connected(); !connected) return connected.error();
   const Result<ReplyValue> reply = node_.try_call({"FUNCTION", "DUMP"});
   if (!reply) return reply.error();
   if (!reply->is_error()) return dumps::read_libraries(reply->text);
-  // Functions were added in Redis 7.0, together with PEXPIRETIME.
-  if (has_exact_deadlines_)
-    progress.warn(node_.refusal("FUNCTION DUMP", *reply).message + "; its functions are left out");
+  // INFO counts the libraries. If it does not, a refusal for lack of rights is the only sign that the node
+  // supports functions.
+  const std::string count = info_.text("number_of_libraries");
+  if (count.empty() ? !has_code(*reply, "NOPERM") : count == "0") return std::vector<std::string>();
+  const std::string refusal = node_.refusal("FUNCTION DUMP", *reply).message;
+  if (!selection.skips(IncompatibilityKind::kFunction))
+    return Error{refusal + ". Allow that command, or leave the functions out with --skip function"};
+  progress.warn(refusal + "; its functions are left out");
   return std::vector<std::string>();
 }
 

@@ -21,13 +21,14 @@ class KeyReader {
 
   static Result<KeyReader> open(Tasks& tasks, RedisSource& source, std::size_t master);
 
-  // Returns the selected databases that may have keys, each with the key count from the initial INFO.
-  // Database 0 and the databases that --database names are included even if INFO does not list them. Warns if
-  // INFO has no keyspace section.
+  // Returns the selected databases that may have keys, each with its initial number of keys. Database 0 and
+  // the databases that --database names are always included. Warns if the node hides its other databases.
   std::map<SourceDatabase, std::uint64_t> databases(const Selection& selection, Progress& progress) const;
   // Returns true if the node reports absolute expiry times. Before Redis 7.0, it reports only the remaining
   // time to live.
   bool has_exact_deadlines() const { return has_exact_deadlines_; }
+  // Returns the clock by which the node's keys expire. It is this machine's if the node does not tell.
+  const ClockOffset& clock() const { return clock_; }
   const Address& address() const { return node_.address(); }
   JsonFlavour flavour() const {
     return json_flavour_of(info_.text("redis_version"), info_.text("valkey_version"));
@@ -47,14 +48,21 @@ class KeyReader {
   // Calls `visit` with each key's reply to JSON.GET, which may be an error.
   Result<void> print_documents(SourceDatabase database, const Keys& keys,
                                const std::function<void(const std::string&, const ReplyValue&)>& visit);
-  // Returns the source code of the function libraries. If the node refuses FUNCTION DUMP although it supports
-  // functions, this warns and returns no libraries.
-  Result<std::vector<std::string>> libraries(Progress& progress);
+  // Returns the source code of the function libraries. It is an error if the node may have libraries but
+  // refuses FUNCTION DUMP, unless --skip leaves functions out.
+  Result<std::vector<std::string>> libraries(const Selection& selection, Progress& progress);
 
  private:
-  KeyReader(Tasks& tasks, RedisNode node, RedisInfo info)
-      : tasks_(&tasks), node_(std::move(node)), info_(std::move(info)) {}
+  KeyReader(Tasks& tasks, RedisSource& source, RedisNode node, RedisInfo info)
+      : tasks_(&tasks),
+        source_(&source),
+        node_(std::move(node)),
+        info_(std::move(info)),
+        databases_(info_.databases()) {}
 
+  Result<void> probe_databases();
+  // Connects again if the node has closed the connection while it was idle.
+  Result<void> keep_connected();
   Result<std::vector<std::uint64_t>> sizes_of(std::span<const std::string> keys);
   Result<void> dump(std::span<const std::string> keys, RecordSink& sink);
   Result<void> read_large(const std::string& key, std::uint64_t bytes, RecordSink& sink);
@@ -63,8 +71,12 @@ class KeyReader {
   Result<std::optional<UnixMs>> receive_deadline();
 
   Tasks* tasks_;
+  RedisSource* source_;
   RedisNode node_;
   RedisInfo info_;
+  std::map<SourceDatabase, std::uint64_t> databases_;  // The number of keys in each database that has keys.
+  bool hides_databases_ = false;
+  ClockOffset clock_;
   bool has_exact_deadlines_ = false;
   bool reports_sizes_ = true;
   SourceDatabase database_ = 0;

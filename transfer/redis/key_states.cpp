@@ -113,6 +113,11 @@ bool KeyStates::are_equal(const KeyState& a, const KeyState& b) const {
       (a.deadline == kNoDeadline) != (b.deadline == kNoDeadline))
     return false;
   const std::chrono::milliseconds apart(std::abs(a.deadline - b.deadline));
+  // An import keeps the time to live if the clocks differ.
+  const ClockOffset& clock = readers_.front().clock();
+  const std::chrono::milliseconds shift(std::abs(target_.clock_nearest_to(clock).ahead_of(clock)));
+  if (shift.count() != 0 && std::chrono::abs(apart - shift) <= limits::kRelativeDeadlineTolerance)
+    return true;
   return apart.count() == 0 ||
          (!readers_.front().has_exact_deadlines() && apart <= limits::kRelativeDeadlineTolerance);
 }

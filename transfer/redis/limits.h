@@ -87,6 +87,8 @@ inline constexpr auto kCatchUpTimeout = std::chrono::seconds(5);
 inline constexpr std::size_t kStaleKeysRefusedMax = 10;
 
 // --- Reading keys: --scan and verify ---
+// The number of databases that are tried at a source whose INFO does not list them. Redis has 16 by default.
+inline constexpr std::uint32_t kProbedDatabasesMax = 1024;
 // The COUNT of one SCAN. Together with their DUMPs, these keys take about a millisecond of the source's time.
 inline constexpr std::size_t kScanKeys = 256;
 // A key that takes more than this much memory at the source is read in ranges, because DUMP would block the

@@ -94,6 +94,12 @@ bool RedisInfo::has_field_deadlines() const {
   });
 }
 
+bool RedisInfo::has_deadlines(const std::function<bool(SourceDatabase)>& is_wanted) const {
+  return has_field_deadlines() || std::ranges::any_of(databases(), [&](const auto& one) {
+           return is_wanted(one.first) && keyspace_stat(text(fmt::format("db{}", one.first)), "expires") > 0;
+         });
+}
+
 // Before Redis 4, a replication stream is identified by the run id of the process.
 std::string RedisInfo::replication_id() const {
   return text(fields_.contains("master_replid") ? "master_replid" : "run_id");

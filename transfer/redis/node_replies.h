@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -30,6 +31,9 @@ class RedisInfo {
   std::map<SourceDatabase, std::uint64_t> databases() const;
   // True if some hash has expiring fields, or if the reply has no keyspace section.
   bool has_field_deadlines() const;
+  // True if a key or field expires in a database that `is_wanted` accepts, or if the reply has no keyspace
+  // section.
+  bool has_deadlines(const std::function<bool(SourceDatabase)>& is_wanted) const;
   std::string replication_id() const;
   // True if the node's history contains the first `offset` bytes of the replication stream `id`.
   bool has_history(std::string_view id, std::uint64_t offset) const;

@@ -40,7 +40,7 @@ Error resharding_error() {
 }
 
 Selection with_database_of(const RedisUrl& url, Selection selection) {
-  if (url.database) static_cast<void>(selection.add_databases(std::to_string(*url.database)));
+  if (url.database) selection.add_database_of_url(*url.database);
   return selection;
 }
 

@@ -232,7 +232,8 @@ class Verification {
   Result<void> compare_libraries() {
     for (const MonoTime until = tasks_.now() + limits::kVerifySettleTime;;
          tasks_.sleep(limits::kVerifyPause)) {
-      const Result<std::vector<std::string>> codes = states_.readers().front().libraries(progress_);
+      const Result<std::vector<std::string>> codes =
+          states_.readers().front().libraries(selection_, progress_);
       const Result<FunctionLibraries::Codes> present = codes ? read_libraries(cluster_) : codes.error();
       if (!present) return present.error();
       if (codes->empty() && !present->empty() &&
