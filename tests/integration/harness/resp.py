@@ -99,7 +99,7 @@ class Connection:
         if kind == b"+":
             return rest.decode()
         if kind == b"-":
-            return ReplyError(rest.decode())
+            return ReplyError(rest.decode(errors="backslashreplace"))
         if kind == b":":
             return int(rest)
         if kind in b"$=":
