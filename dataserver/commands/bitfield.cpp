@@ -7,6 +7,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/types/string/bitmaps.h"
 
@@ -55,7 +56,10 @@ void change_fields(CommandContext& context, const std::vector<Step>& steps, std:
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
   if (place && place.entry->type() != ValueType::kString) return context.reply.error(errors::kWrongType);
-  if (bytes_needed > bitmaps::string_bytes_max(context.store)) return context.reply.error(errors::kBitOffset);
+  if (bytes_needed > bitmaps::string_bytes_max(context.store)) {
+    if (has_own_string_limit(context.store)) refuse_whole(context, errors::kBitOffset);
+    return context.reply.error(errors::kBitOffset);
+  }
   const std::size_t old_size = place ? place.entry->text_size() : 0;
   const std::size_t size = std::max<std::size_t>(old_size, bytes_needed);
   context.store.resize_string(key, place, size, {}, context.now);

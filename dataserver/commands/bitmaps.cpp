@@ -9,6 +9,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/keyspace/keys_ahead.h"
@@ -74,6 +75,8 @@ void find_between(CommandContext& context, std::string_view bytes, bool bit) {
 // Nullopt after replying with an error.
 std::optional<std::uint64_t> bit_offset_argument(CommandContext& context, std::string_view text) {
   const auto offset = parse_bit_offset(text, bitmaps::string_bytes_max(context.store));
+  if (!offset && has_own_string_limit(context.store) && parse_bit_offset(text, limits::kValueBytesMax))
+    refuse_whole(context, errors::kBitOffset);
   return offset ? offset : refuse(context, errors::kBitOffset);
 }
 

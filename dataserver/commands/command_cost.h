@@ -34,6 +34,13 @@ inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   return std::min(bytes, reply_bytes_bound(context));
 }
 
+// Returns CostBounds::logged_reply_bytes_max for a shard that gets one of `shares` equal shares of the reply to a
+// transaction across shards.
+inline std::size_t share_of_reply_bound(const CommandContext& context, std::size_t shares) {
+  return shares > 1 ? std::max(reply_bytes_bound(context) / shares, limits::kSmallReplyBytes)
+                    : context.bounds.logged_reply_bytes_max;
+}
+
 // Replaces the reply that begins at `start` with a "too large" error, unless the reply is already an error.
 void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start);
 

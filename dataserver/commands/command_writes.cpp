@@ -19,4 +19,17 @@ void CommandWrites::remove_last() {
   --seed_;
 }
 
+void CommandWrites::refuse(std::string error, bool in_script) {
+  if (is_cancelled()) return;
+  is_refused_ = true;
+  error_ = std::move(error);
+  if (!in_script) return;
+  if (error_.ends_with('.')) error_.pop_back();
+  error_ += "; the script has had no effect";
+}
+
+std::string CommandWrites::error_for(bool is_transaction) const {
+  return is_transaction ? "EXECABORT Transaction discarded because of: " + error_ : error_;
+}
+
 }  // namespace ringhold

@@ -1,5 +1,6 @@
 // CommandWrites: the writes of scripts, as a list of commands for replicas, which do not run the scripts.
-// Envelope reads it.
+// Envelope reads it. A transaction that may reach a limit is logged in the same way. A cache uses the class
+// without the list, to learn whether it must roll back.
 //
 //   a command   varint number of arguments | for each: varint length, bytes
 //
@@ -15,6 +16,7 @@
 #include <utility>
 
 #include "common/base/byte_buffer.h"
+#include "common/base/database.h"
 #include "common/base/memory_limits.h"
 #include "common/base/release_level.h"
 #include "common/reactor/clock.h"
@@ -22,7 +24,18 @@
 
 namespace ringhold {
 
+struct CommandRow;
 class KeyCopies;
+
+// Saves what a transaction or script changes on a cache.
+class Savepoint {
+ public:
+  virtual ~Savepoint() = default;
+  // Must be called before each write. Returns false if there is no memory to save more.
+  virtual bool before_write(const CommandRow& row, std::span<const std::string_view> args) = 0;
+  // Removes all keys of the databases, in place of Store::flush.
+  virtual void flush(DatabaseSet databases) = 0;
+};
 
 class CommandWrites {
  public:
@@ -39,11 +52,21 @@ class CommandWrites {
   void remove_last();
   // The script, with its transaction if it is in one, is to have no effect, and this error as its reply.
   void cancel(std::string error) { error_ = std::move(error); }
+  // The same, because one of Ringhold's own limits was reached (own_limits.h). Only the first error counts.
+  void refuse(std::string error, bool in_script);
+  bool is_refused() const { return is_refused_; }
+  // Returns the reply to a cancelled command, which is a transaction or a script.
+  std::string error_for(bool is_transaction) const;
   bool is_cancelled() const { return !error_.empty(); }
   const std::string& error() const { return error_; }
   void clear() { bytes_.clear(); }
   // Whether the writes so far can be taken back without rebuilding the keys from the disk. May be empty.
   std::function<bool()> can_undo;
+  // False if no log needs the writes, so that they are not recorded.
+  bool is_for_log = true;
+  Savepoint* savepoint = nullptr;
+  // True once a write of the transaction or script has been executed.
+  bool has_written = false;
   // If set, the commands run on copies, and their writes are recorded there instead.
   KeyCopies* copies = nullptr;
   // If there is a clock, `time` is how long the recorded commands took.
@@ -61,6 +84,7 @@ class CommandWrites {
   ByteBuffer bytes_;
   std::size_t last_at_ = 0;
   std::string error_;
+  bool is_refused_ = false;
 };
 
 // Null unless the command runs on copies.

@@ -11,6 +11,7 @@
 #include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/scan_replies.h"
 
@@ -39,6 +40,10 @@ void flush(CommandContext& context) {
   if (store.is_loading(store.database()) && equals_ignore_case(context.args[0], "flushall"))
     return context.reply.error(kLoadInProgress);
   const bool is_all = !equals_ignore_case(context.args[0], "flushdb");
+  if (context.writes != nullptr && context.writes->savepoint != nullptr) {
+    context.writes->savepoint->flush(flushed_databases(store, is_all));
+    return context.reply.ok();
+  }
   if (FlushWitness* witness = store.flush_witness()) witness->before_flush(flushed_databases(store, is_all));
   if (!is_all && !broken("flushdb-flushes-all")) {
     store.flush(store.database());

@@ -8,11 +8,11 @@
 #include "common/command/effects.h"
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
-#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/sent_message.h"
 
 namespace ringhold {
@@ -49,16 +49,26 @@ bool is_refused_at_ceiling(const CommandRow& row, const CommandContext& context,
          effects_of(row, context.args).growth.adds;
 }
 
-// A write that a bound refuses is not recorded: replicas would not refuse it.
+// A write that a limit refuses is not recorded, because there is nothing to roll back for it.
 void run_and_record(const CommandRow& row, CommandContext& context) {
   const std::size_t start = context.reply.out().size();
+  const std::uint64_t changes = context.store.changes();
   context.seed = context.writes->add(context.args);
   const Clock* clock = context.writes->clock;
   const MonoTime began = clock != nullptr ? clock->tick() : MonoTime();
   run_handler(row, context);
   if (clock != nullptr) context.writes->time += clock->tick() - began;
   const std::string_view reply = context.reply.out().view().substr(start);
-  if (is_error(reply, kTooLargeToReply) || is_out_of_memory(reply)) context.writes->remove_last();
+  if (context.store.changes() == changes && !own_limit_in(reply, context).empty())
+    context.writes->remove_last();
+}
+
+void run_write(const CommandRow& row, CommandContext& context) {
+  CommandWrites& writes = *context.writes;
+  writes.has_written = true;
+  if (writes.savepoint != nullptr && !writes.savepoint->before_write(row, context.args))
+    return context.reply.error(kNoScratch);
+  writes.is_for_log ? run_and_record(row, context) : run_handler(row, context);
 }
 
 }  // namespace
@@ -121,7 +131,7 @@ bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t pa
     context.reply.error(kOutOfMemory);
   } else if (context.writes != nullptr && !row.is_read_only() && !is_script(row) &&
              !stores_nothing(row, context.args)) {
-    run_and_record(row, context);
+    run_write(row, context);
   } else {
     run_handler(row, context);
   }

@@ -8,6 +8,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_room.h"
+#include "dataserver/commands/own_limits.h"
 
 namespace ringhold {
 
@@ -33,8 +34,11 @@ std::optional<RandomArguments> random_arguments(CommandContext& context, std::st
 
 std::optional<std::size_t> picks_of(CommandContext& context, const RandomArguments& how, std::size_t size) {
   if (size == 0) return 0;
-  if (how.repeated && how.count > limits::kRandomPicksMax)
+  if (how.repeated && how.count > limits::kRandomPicksMax) {
+    // Redis refuses only a count that could overflow.
+    if (how.count <= INT64_MAX / 2) refuse_whole(context, kTooLargeToReply);
     return refuse(context, "ERR value is out of range");
+  }
   const std::size_t picks = how.repeated ? how.count : std::min(how.count, size);
   if (picks > reply_bytes_left(context) / kBulkFramingMin) return refuse(context, kTooLargeToReply);
   if (!how.repeated && CommandRoom(context).refuses(bytes_to_pick_distinct(size, picks))) return std::nullopt;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -35,6 +36,9 @@ class ScriptRunner {
   virtual ScriptRunner& of(TenantId tenant) = 0;
   // Executes EVAL or a similar command. Writes one reply.
   virtual void run(CommandContext& context) = 0;
+  // Calls `run`, which executes the transaction or script in `context` outside a log. If that is cancelled
+  // (CommandWrites), rolls it back and replaces its reply. Precondition: `context.writes` is null.
+  virtual void run_whole(CommandContext& context, bool is_transaction, const std::function<void()>& run) = 0;
   // Registers a script and returns its SHA-1, or an error for the client.
   virtual Result<std::string> load(std::string_view text) = 0;
   virtual bool has(std::string_view name) = 0;

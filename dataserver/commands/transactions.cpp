@@ -11,8 +11,11 @@
 #include "common/resp/memory_errors.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_cost.h"
+#include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
+#include "dataserver/commands/own_limits.h"
+#include "dataserver/commands/script_runner.h"
 #include "dataserver/store/keyspace/changed_keys.h"
 #include "dataserver/store/store.h"
 
@@ -44,8 +47,7 @@ void watch(CommandContext& context) {
   context.reply.bulk(states);
 }
 
-// What a transaction's plain writes add as a rule. So far it may pass the ceiling, and is not refused
-// halfway.
+// What a transaction's plain writes add as a rule. So far it may pass the ceiling, and is not refused.
 std::uint64_t paid_bytes_of(const CommandContext& context) {
   if (!context.bounds.has_ceiling()) return 0;
   std::uint64_t bytes = limits::kMiB;
@@ -53,36 +55,24 @@ std::uint64_t paid_bytes_of(const CommandContext& context) {
   return bytes;
 }
 
-// What a proxy can take: see FrameGate::write_reply_bytes_max.
-std::size_t whole_reply_bytes_max(const CommandContext& context) {
-  return reply_bytes_bound(context) + reply_bytes_bound(context) / 2;
-}
-
-// A later command may delete what a read returns. So a proxy's bound refuses no read that the proxy can take.
-std::size_t read_replies_bytes_max(const CommandContext& context) {
-  const std::size_t of_writes = write_reply_bytes_max(context);
-  if (of_writes < reply_bytes_bound(context)) return of_writes;
-  return std::clamp<std::size_t>(context.store.memory_limits().reply_bytes_max, of_writes,
-                                 whole_reply_bytes_max(context));
-}
-
 // Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:
 // whether a write fits must be the same on all replicas, and the reply to a read may differ (MEMORY USAGE).
+//
+// A command that passes the bound gets an error. If the transaction can be rolled back, that error then refuses
+// all of it. The error stays in the reply of a read-only transaction, and of an entry from an older leader.
 class ReplyAllowance {
  public:
   explicit ReplyAllowance(const CommandContext& context)
-      : start_(context.reply.out().size()),
-        paid_bytes_(paid_bytes_of(context)),
-        for_reads_(read_replies_bytes_max(context)),
-        for_writes_(write_reply_bytes_max(context)) {}
+      : start_(context.reply.out().size()), paid_bytes_(paid_bytes_of(context)), left_(context) {}
 
   void run(const CommandRow& row, CommandContext& context) {
     if (broken("transaction-reply-unbounded")) return run_queued(row, context);
     ReplyWriter& reply = context.reply;
-    // SORT and the like reply at length only where they store nothing.
-    const bool is_read = row.is_read_only() || row.keys.store_flags != 0;
-    std::size_t& left = is_read ? for_reads_ : for_writes_;
-    if (left == 0 && (row.is_read_only() || is_script(row))) return reply.error(kTooLargeToReply);
+    std::size_t& left = left_.left_for(row);
+    if (left == 0 && (row.is_read_only() || is_script(row))) {
+      refuse_whole(context, kTooLargeToReply);
+      return reply.error(kTooLargeToReply);
+    }
     const std::size_t start = reply.out().size();
     const std::size_t end_max = start + std::max(left, limits::kSmallReplyBytes);
     // A script cannot be refused halfway, nor can a write that a release without this bound has executed.
@@ -96,15 +86,20 @@ class ReplyAllowance {
     // Further reads would be built only to be thrown away.
     const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);
     left -= is_spent ? left : std::min(left, written.size());
-    if (is_read && written.size() > limits::kSmallReplyBytes)
+    if (&left == &left_.reads && written.size() > limits::kSmallReplyBytes)
       large_reads_.emplace_back(start, written.size());
+    if (context.writes == nullptr) return;
+    // A script may return any error.
+    const std::string_view limit = is_script(row) ? "" : own_limit_in(written, context);
+    if (!limit.empty()) refuse_whole(context, limit);
+    if (reply.out().size() - start_ > left_.whole) refuse_whole(context, kTooLargeToReply);
   }
 
   // Refuses reads after all, the first ones first, if a proxy could not take the whole reply.
   // What the writes have removed would be lost with it.
   void fit_whole_reply(const CommandContext& context) const {
     ByteBuffer& out = context.reply.out();
-    const std::size_t end_max = start_ + whole_reply_bytes_max(context);
+    const std::size_t end_max = start_ + left_.whole;
     if (out.size() <= end_max || large_reads_.empty()) return;
     constexpr std::string_view kError = reply_too_large(/*has_changed_nothing=*/true);
     std::size_t from = start_;
@@ -136,8 +131,7 @@ class ReplyAllowance {
 
   std::size_t start_;
   std::uint64_t paid_bytes_;
-  std::size_t for_reads_;
-  std::size_t for_writes_;
+  TransactionReplyBounds left_;
   std::vector<std::pair<std::size_t, std::size_t>> large_reads_;  // the start and size of each reply
 };
 
@@ -153,25 +147,9 @@ bool needs_all_shards(const Queued& queued) {
   return row.routing == Routing::kScatter && !row.has(kPubSub) && row.group != CommandGroup::kScripting;
 }
 
-// Nothing is executed before all of it is understood. An error of one command is its reply, and the others
-// are executed.
-void transact(CommandContext& context) {
-  Envelope arguments(command_row(CommandId::kTransact), context.args);
-  std::vector<Queued> commands;
-  bool makes_sense = true;
-  for (Args args; arguments.next(args);) {
-    commands.push_back({find_command(args).row, args});
-    makes_sense = makes_sense && is_known_at(context.store.level(), commands.back().row);
-  }
-  if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
-  if (context.clustered && context.store.level() >= kLevelOfKeyspaceCheck &&
-      std::ranges::any_of(commands, needs_all_shards))
-    return context.reply.error(
-        "EXECABORT Transaction discarded because one of its commands needs all shards.");
-  if (has_changed(context, arguments.watched())) return context.reply.null_array();
+void execute_queued(CommandContext& context, std::span<const Queued> commands, std::string_view caller) {
   context.reply.array(commands.size());
   const Database database = context.store.database();
-  const std::string_view caller = arguments.caller();
   ReplyAllowance allowance(context);
   for (const Queued& queued : commands) {
     CommandContext one{.args = queued.args,
@@ -190,8 +168,47 @@ void transact(CommandContext& context) {
     // Others may have selected theirs while a script was running.
     context.store.select(database);
     allowance.run(*queued.row, one);
+    // The owner of the writes replaces the reply.
+    if (context.writes != nullptr && context.writes->is_cancelled()) return;
   }
   allowance.fit_whole_reply(context);
+}
+
+bool may_write(const Queued& queued) {
+  return queued.row->is_write() || (is_script(*queued.row) && !queued.row->is_read_only());
+}
+
+// On a cache, a transaction either gets a savepoint or meets no limit at all.
+void execute_on_cache(CommandContext& context, std::span<const Queued> commands, std::string_view caller) {
+  const auto may_reach = [](const Queued& queued) { return may_reach_limit(*queued.row, queued.args); };
+  const auto execute = [&] { execute_queued(context, commands, caller); };
+  if (std::ranges::any_of(commands, may_reach) ||
+      exceeds_ceiling(context, commands.size() * limits::kUnpackedBytesMax))
+    return context.scripts->run_whole(context, /*is_transaction=*/true, execute);
+  context.bounds.memory_ceiling = context.bounds.quota_ceiling = 0;
+  execute();
+}
+
+// Nothing is executed before all of it is understood. As in Redis, a client's mistake in one command is that
+// command's reply, and the others are executed.
+void transact(CommandContext& context) {
+  Envelope arguments(command_row(CommandId::kTransact), context.args);
+  std::vector<Queued> commands;
+  bool makes_sense = true;
+  for (Args args; arguments.next(args);) {
+    commands.push_back({find_command(args).row, args});
+    makes_sense = makes_sense && is_known_at(context.store.level(), commands.back().row);
+  }
+  if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
+  if (context.clustered && context.store.level() >= kLevelOfKeyspaceCheck &&
+      std::ranges::any_of(commands, needs_all_shards))
+    return context.reply.error(
+        "EXECABORT Transaction discarded because one of its commands needs all shards.");
+  if (has_changed(context, arguments.watched())) return context.reply.null_array();
+  // A durable shard has either a list for the writes, or no way to run scripts.
+  if (context.writes == nullptr && context.scripts != nullptr && std::ranges::any_of(commands, may_write))
+    return execute_on_cache(context, commands, arguments.caller());
+  execute_queued(context, commands, arguments.caller());
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "common/command/scatter_traits.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/commands/functions.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/shared_stamps.h"
 #include "dataserver/shard/cache_journal.h"
@@ -128,7 +129,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       call.sender,
       call.slot,
       /*is_followed=*/true,
-      runs_scripts(row) || is_chained,
+      runs_scripts(row) || is_chained ||
+          (may_stop_halfway(row, call.args) && shard_.log_level() >= kLevelOfScripts),
       estimate_growth(call),
       call.noloop_client};
   if (has_client_stamp(call) && shard_.log_level() >= kLevelOfSessionKinds) {

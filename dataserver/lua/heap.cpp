@@ -22,6 +22,7 @@ void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {
   void* const moved = is_too_much ? nullptr : std::realloc(block, bytes);
   if (moved == nullptr) {
     has_refused_allocation_ = true;
+    ++refusals_;
   } else {
     bytes_ = others + bytes;
   }

@@ -31,6 +31,9 @@ class Heap {
   void* reallocate(void* block, std::size_t old_bytes, std::size_t bytes);
   std::size_t bytes() const { return bytes_; }
 
+  // Returns the number of allocations that have been refused so far.
+  std::size_t refusals() const { return refusals_; }
+
   // Returns true if an allocation was refused, or if half of the memory that was free after the last
   // collection has been used.
   bool is_collection_due() const;
@@ -50,6 +53,7 @@ class Heap {
   std::size_t bytes_max_ = 0;
   std::size_t bytes_ = 0;
   std::size_t live_bytes_ = 0;  // An estimate of the memory that is not garbage.
+  std::size_t refusals_ = 0;
   bool is_limited_ = true;
   bool has_refused_allocation_ = false;
 };

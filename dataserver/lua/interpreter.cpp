@@ -369,6 +369,7 @@ void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWr
     lua_pushlightuserdata(lua, &output);
     is_done = lua_pcall(lua, 2, 0, -4) == 0;
     if (!is_done) reply.out().truncate(start);
+    if (!is_done && !is_killed_) ++refused_replies_;
   }
   if (!is_done) write_error(script, reply);
 }

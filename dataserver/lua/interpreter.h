@@ -59,6 +59,12 @@ class Interpreter final : private StepBudget {
   // The script that is running ends at its next step.
   void kill() { is_killed_ = true; }
   std::size_t memory_bytes() const { return heap_.bytes(); }
+  // How often each of the two limits has been reached so far, also if a script has caught the error.
+  struct Refusals {
+    std::size_t of_memory = 0;
+    std::size_t of_replies = 0;
+  };
+  Refusals refusals() const { return {heap_.refusals(), refused_replies_}; }
 
  private:
   static void* allocate(void* self, void* block, std::size_t old_bytes, std::size_t bytes);
@@ -95,6 +101,7 @@ class Interpreter final : private StepBudget {
   std::function<bool()> is_slice_over_;
   Heap heap_;
   bool is_killed_ = false;
+  std::size_t refused_replies_ = 0;
   RandomNumbers random_;
   RedisLibrary redis_;
   std::unique_ptr<lua_State, CloseState> lua_;

@@ -108,8 +108,9 @@ std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed(
 }
 
 void KeyspaceNotifications::publish() {
-  // A paused command relies on the positions of the events, so none may be removed.
-  if (shard_.batch_ahead() != 0 && shard_.work().is_busy()) return publish_timer_->start(kScriptPause);
+  // A paused command may still be rolled back, and relies on the positions of the events.
+  const bool may_write = shard_.batch_ahead() != 0 || !shard_.is_durable();
+  if (may_write && shard_.work().is_busy()) return publish_timer_->start(kScriptPause);
   const std::vector<Event> events = take_committed();
   const std::uint64_t dropped = std::exchange(dropped_count_, 0);
   if (!shard_.leads()) return;

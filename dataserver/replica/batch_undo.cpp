@@ -1,8 +1,6 @@
 #include "dataserver/replica/batch_undo.h"
 
 #include "common/base/bug.h"
-#include "common/base/check.h"
-#include "dataserver/backup/restorer.h"
 #include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
@@ -41,11 +39,7 @@ void BatchUndo::begin(UnixMs log_time) {
 }
 
 void BatchUndo::before_change(const HashedKey& key) {
-  constexpr std::size_t kNodeBytes = 128;
-  if (!has_saved_everything_) return;
-  const auto [place, is_new] = saved_keys_.try_emplace({database_of(key.slot), std::string(key.bytes)});
-  if (!is_new) return;
-  saved_bytes_ += kNodeBytes + key.bytes.size();
+  if (!has_saved_everything_ || keys_.has(key)) return;
   const Entry* entry = store_.peek(key);
   const bool is_table = entry != nullptr && entry->payload() == Payload::kTable;
   // Saving a large list or stream costs memory at once, because its ItemReader records each chunk. Other
@@ -53,16 +47,9 @@ void BatchUndo::before_change(const HashedKey& key) {
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
   has_saved_everything_ =
-      is_free ? fits_undo_limit(0) : fits_undo_limit(entry->bytes()) && is_cheap_to_read_slowly(*entry);
-  if (entry == nullptr || !has_saved_everything_) return;
-  SavedKey& before = place->second;
-  before.form = {entry->type(), entry->has_field_deadlines()};
-  before.deadline = entry->deadline();
-  if (is_table) {
-    before.reader = std::make_unique<ItemReader>(*entry, saved_bytes_);
-  } else {
-    before.copy = Entry::copy(heap_, {key.bytes, key.order, before.deadline}, *entry);
-  }
+      is_free ? fits_undo_limit(0)
+              : fits_undo_limit(entry->bytes()) && (allowed_bytes_ != 0 || is_cheap_to_read_slowly(*entry));
+  if (has_saved_everything_) keys_.save(key, entry);
 }
 
 // Stops saving if a rollback has become impossible. This is done only between commands, because a running
@@ -82,36 +69,11 @@ bool BatchUndo::roll_back() {
   store_.stop_observing(*this);
   store_.keep_due_after(log_time_);
   state_.locks().roll_back();
-  // A rollback sends no keyspace notifications, because clients have never seen the changes.
-  KeyEventQueue* events = store_.event_queue();
-  store_.set_event_queue(nullptr);
-  for (const auto& [name, before] : saved_keys_) restore_key(name, before);
-  store_.set_event_queue(events);
+  keys_.restore(log_time_);
   state_.changed_keys().roll_back();
   if (!broken("undo-keeps-replies")) state_.records().roll_back();
   end();
   return true;
-}
-
-void BatchUndo::restore_key(const NamedKey& name, const SavedKey& before) {
-  if (broken("undo-keeps-new-keys") && before.copy == nullptr && before.reader == nullptr) return;
-  const HashedKey key = store_.hash(name.name, name.database);
-  if (const Place place = store_.find(key, store_.time_in(key.slot, log_time_), Use::kWrite))
-    store_.erase(key, place);
-  if (before.copy != nullptr) store_.insert_copy(key, *before.copy, log_time_);
-  if (before.reader == nullptr) return;
-  Restorer restorer(store_, log_time_);
-  BackupRecord record;
-  record.database = name.database;
-  record.key = name.name;
-  record.set_form(before.form);
-  record.deadline = before.deadline;
-  for (bool is_first = true, has_more = true; has_more; is_first = false) {
-    record.items.clear();
-    has_more = before.reader->read(limits::backup_part_bytes,
-                                   [&record](std::string_view item) { record.items.emplace_back(item); });
-    INVARIANT(restorer.take(record, is_first, !has_more).ok());
-  }
 }
 
 void BatchUndo::end() {
@@ -120,15 +82,8 @@ void BatchUndo::end() {
   state_.records().release_savepoint();
   state_.changed_keys().release_savepoint();
   state_.locks().release_savepoint();
-  for (const auto& [name, before] : saved_keys_) {
-    if (before.copy != nullptr) Entry::destroy(heap_, before.copy);
-  }
-  const bool had_keys = !saved_keys_.empty();
-  saved_keys_.clear();
-  // Hand the deleted values that only the saved ItemReaders kept alive back to the store, so that later
-  // writes free them.
-  if (had_keys) store_.free_slice(0);
-  saved_bytes_ = 0;
+  keys_.clear();
+  allowed_bytes_ = 0;
 }
 
 }  // namespace ringhold

@@ -343,9 +343,8 @@ inline std::uint64_t ReplicatedStore::execute(const Execution& execution, std::u
     state_.execute(row, context, command.stamp.sharing != StampSharing::kNone ? &command.stamp : nullptr);
   }
   if (lead.writes != nullptr && lead.writes->is_cancelled()) {
-    const char* head_of_error = is_transaction(row) ? "EXECABORT Transaction discarded because of: " : "";
     reply_.clear();
-    ReplyWriter(reply_, command.resp).error(head_of_error + lead.writes->error());
+    ReplyWriter(reply_, command.resp).error(lead.writes->error_for(is_transaction(row)));
     messages_.clear();
   }
   if (is_old_write && row.id == CommandId::kWatch)

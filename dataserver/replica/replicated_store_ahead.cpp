@@ -8,6 +8,7 @@
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/client_order.h"
@@ -100,7 +101,7 @@ std::uint64_t seed_of_next(const BatchHead& head, const BatchWriter& log) {
 }  // namespace
 
 // Where the leader has decided something that replicas cannot, the log gets the outcome instead of the
-// command: for scripts, for transactions of which a part may be refused, and for what was
+// command: for scripts, for transactions that may reach a limit, and for what was
 // refused for lack of memory.
 void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log) {
   std::vector<std::string_view> args;
@@ -138,8 +139,12 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const auto may_pass_ceiling = [&](const MemoryBound& bound) {
     return growth.is_costly || (growth.adds && bound.is_above_ceiling(store_, growth.extra_bytes));
   };
-  if (runs_scripts(row) || (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
+  if (runs_scripts(row) || (has_keys && may_stop_halfway(row, args)) ||
+      (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
     lead.writes = &writes;
+  // A transaction that a limit refuses is likely to be sent again, so its rollback must not reload the keys.
+  if (lead.writes != nullptr && !runs_scripts(row))
+    undo_.allow(scratch_bytes_max(store_, memory.ceiling(store_)));
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {
     lead.memory_ceiling = memory.ceiling(store_);
@@ -158,8 +163,11 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MonoTime began = world_.clock.tick();
   const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
   if (lead.writes != nullptr) ahead_->add_unlogged_time(world_.clock.tick() - began - writes.time);
+  // A limit that has refused the command before its first write leaves nothing to roll back.
+  const bool ends_batch = writes.is_cancelled() && !(writes.is_refused() && writes.bytes().empty());
+  if (!ends_batch) undo_.allow(0);
   undo_.after(row);
-  if (writes.is_cancelled()) {
+  if (ends_batch) {
     ahead_->cancel_last();
     ahead_->set_spoiled(!writes.bytes().empty());
     if (ahead_->is_spoiled() && store_.event_queue() != nullptr) store_.event_queue()->drop_from(events);

@@ -232,9 +232,7 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
                          .seed = head.seed,
                          .clustered = true,
                          .bounds = {.logged_reply_bytes_max = logged_reply_bytes_max}};
-  if (head.reply_shares > 1)
-    context.bounds.logged_reply_bytes_max =
-        std::max(reply_bytes_bound(context) / head.reply_shares, limits::kSmallReplyBytes);
+  context.bounds.logged_reply_bytes_max = share_of_reply_bound(context, head.reply_shares);
   const std::uint64_t own_value_bytes_max = store.options().value_bytes_max;
   store.set_value_bytes_max(lock.value_bytes_max);
   // The transaction's time may be ahead of the log's time. is_part_early() has ensured that no key expires

@@ -14,6 +14,7 @@
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/nested_command.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/trial.h"
 #include "dataserver/store/store.h"
 
@@ -40,6 +41,15 @@ bool is_not_allowed_anyway(std::string_view name) {
                                          "psync",    "replconf",     "replicaof", "slaveof",  "sync"};
   return std::any_of(std::begin(kNames), std::end(kNames),
                      [name](std::string_view known) { return equals_ignore_case(name, known); });
+}
+
+// Returns why the log cannot take the command, or an empty string if it can.
+std::string_view refused_by_log(const CommandWrites* writes, const CommandRow& row,
+                                std::span<const std::string_view> args) {
+  if (writes == nullptr) return {};
+  if (writes->is_full())
+    return "ERR the script has exceeded the write limit of a durable shard: write less per call";
+  return row.is_write() && needs_level_above(writes->level(), row, args) ? kNotKnownYet : "";
 }
 
 }  // namespace
@@ -102,6 +112,9 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
     reply.error(error);
     return false;
   };
+  CommandWrites* const writes = context_.writes;
+  // The script has caught the error of a limit, and is about to be ended.
+  if (writes != nullptr && writes->is_cancelled()) return refuse(writes->error());
   if (found.row == nullptr) {
     if (is_not_allowed_anyway(args.front())) return refuse(kNotAllowed);
     return refuse(found.rejected != nullptr ? "ERR Wrong number of args calling Redis command from script"
@@ -117,6 +130,10 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
     return true;
   }
   if (const std::string_view why = refused(row, args); !why.empty()) return refuse(why);
+  if (const std::string_view why = refused_by_log(writes, row, args); !why.empty()) {
+    writes->refuse(std::string(why), /*in_script=*/true);
+    return refuse(why);
+  }
   if (hooks_.on_call) hooks_.on_call(args, database_);
   has_written_ = has_written_ || row.is_write();
   // Others may have selected theirs since the last call.
@@ -132,7 +149,10 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
                      .messages = context_.messages,
                      .subscribers = context_.subscribers,
                      .bounds = context_.bounds};
+  const std::size_t start = reply.out().size();
   if (!run_nested(row, one)) return refuse(kNotAllowed);
+  if (const std::string_view limit = own_limit_in(reply.out().view().substr(start), one); !limit.empty())
+    refuse_whole(one, limit);
   if (is_flush(row) && is_flush_option(args.subspan(1)) && hooks_.on_flush) hooks_.on_flush(row, database_);
   return true;
 }
@@ -182,10 +202,6 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   // What has begun to write comes to its end.
   if (!rights_.may_add && row.has(kDenyOom) && !has_written_)
     return "OOM command not allowed when used memory > 'maxmemory'.";
-  if (context_.writes != nullptr && context_.writes->is_full())
-    return "ERR the script has exceeded the write limit of a durable shard: write less per call";
-  if (context_.writes != nullptr && row.is_write() && needs_level_above(context_.writes->level(), row, args))
-    return kNotKnownYet;
   if (context_.clustered && has_foreign_key(row, args)) return kForeignKey;
   return {};
 }

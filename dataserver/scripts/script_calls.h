@@ -52,7 +52,7 @@ class ScriptCalls final : public lua::ScriptHost {
   // Whether the script is on trial (Store::try_without_change), and one of its calls needs the log.
   bool has_failed_trial() const { return has_failed_trial_; }
   bool has_written() const { return has_written_; }
-  // Null on a cache.
+  // Null only in the replay of an imported file.
   const CommandWrites* writes() const { return context_.writes; }
 
  private:

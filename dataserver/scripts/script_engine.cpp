@@ -12,8 +12,12 @@
 #include "common/command/command_table.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
+#include "dataserver/commands/own_limits.h"
+#include "dataserver/commands/sent_message.h"
+#include "dataserver/scripts/cache_savepoint.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -24,6 +28,7 @@ constexpr std::string_view kHeldUpOthers =
     "ERR the script was ended, because it held up others for longer than tenant-script-time-limit allows";
 constexpr std::string_view kOnProbation =
     "ERR too many scripts of this tenant have just been ended for holding up others; this one was not run";
+constexpr std::string_view kNoLuaMemory = "ERR not enough memory: scripts are limited by --script-memory";
 
 }  // namespace
 
@@ -80,6 +85,9 @@ void ScriptEngine::on_slice_end() {
     end_ = End::kFailedTrial;
     return lua_->kill();
   }
+  // A script may catch the error of a limit, but it cannot go on.
+  if (running_ != nullptr && running_->writes() != nullptr && running_->writes()->is_cancelled())
+    return lua_->kill();
   options_.on_slice_end();
   if (options_.time_limit == nullptr || !options_.time_limit->must_end()) return;
   end_ = End::kHeldUpOthers;
@@ -278,16 +286,39 @@ acl::UserPtr ScriptEngine::caller_of(std::string_view text) {
   return callers_[std::string(text)] = std::make_shared<const acl::User>(std::move(*user));
 }
 
+void ScriptEngine::run_whole(CommandContext& context, bool is_transaction, const std::function<void()>& run) {
+  CacheSavepoint savepoint(context);
+  CommandWrites writes(0);
+  writes.is_for_log = false;
+  if (!context.store.is_on_trial()) writes.savepoint = &savepoint;
+  const std::size_t start = context.reply.out().size();
+  context.writes = &writes;
+  run();
+  context.writes = nullptr;
+  if (!writes.is_cancelled()) return savepoint.commit();
+  savepoint.roll_back();
+  if (context.messages != nullptr) context.messages->clear();
+  context.reply.out().truncate(start);
+  context.reply.error(writes.error_for(is_transaction));
+}
+
+// An import replays what a Redis has executed, and reports a script that fails.
 void ScriptEngine::run(CommandContext& context) {
+  if (context.writes != nullptr || context.is_imported) return run_within_limits(context);
+  run_whole(context, /*is_transaction=*/false, [this, &context] { run_within_limits(context); });
+}
+
+void ScriptEngine::run_within_limits(CommandContext& context) {
   CommandWrites* const writes = context.writes;
-  // An earlier script of its transaction was ended.
-  if (writes != nullptr && writes->is_cancelled()) return context.reply.error(writes->error());
   const Tenant* tenant = context.store.tenants().owner(context.store.database());
   TenantTimeLimit* const limit = tenant != nullptr ? options_.time_limit : nullptr;
-  if (limit != nullptr && !limit->begin_script(tenant->id, tenant->all_databases()))
+  if (limit != nullptr && !limit->begin_script(tenant->id, tenant->all_databases())) {
+    refuse_whole(context, kOnProbation);
     return context.reply.error(kOnProbation);
+  }
   const std::size_t start = context.reply.out().size();
   claim_memory();
+  const lua::Interpreter::Refusals before = lua_->refusals();
   is_on_trial_ = context.store.is_on_trial();
   const bool has_written = run_script(context);
   is_on_trial_ = false;
@@ -297,15 +328,22 @@ void ScriptEngine::run(CommandContext& context) {
     context.reply.out().truncate(start);
     return context.reply.error(kNeedsLog);
   }
+  if (writes == nullptr) return;
   // After SCRIPT KILL, a script that has not written ends with Lua's error, as in Redis.
-  if (end == End::kNone || (end == End::kKilled && !has_written)) return;
-  const std::string error = fmt::format(
-      "{}; {}", end == End::kKilled ? "ERR Script killed by user with SCRIPT KILL" : kHeldUpOthers,
-      writes != nullptr || !has_written ? "it has had no effect"
-                                        : "this shard is a cache, so its writes stay");
-  if (writes != nullptr) writes->cancel(error);
+  if (end == End::kHeldUpOthers || (end == End::kKilled && has_written) ||
+      (end == End::kEnded && writes->has_written)) {
+    const std::string_view why = end == End::kKilled  ? "ERR Script killed by user with SCRIPT KILL"
+                                 : end == End::kEnded ? "ERR the script was ended"
+                                                      : kHeldUpOthers;
+    writes->cancel(fmt::format("{}; it has had no effect", why));
+  }
+  const lua::Interpreter::Refusals after = lua_->refusals();
+  if (after.of_memory != before.of_memory) writes->refuse(std::string(kNoLuaMemory), /*in_script=*/true);
+  if (after.of_replies != before.of_replies)
+    writes->refuse(std::string(kTooLargeToReply), /*in_script=*/true);
+  if (!writes->is_cancelled()) return;
   context.reply.out().truncate(start);
-  context.reply.error(error);
+  context.reply.error(writes->error());
 }
 
 bool ScriptEngine::run_script(CommandContext& context) {
@@ -331,7 +369,9 @@ bool ScriptEngine::run_script(CommandContext& context) {
       return fail(context, "NOPERM this user has rules of a later release: upgrade the data servers");
   }
   rights.may_write = script->may_write && !row.is_read_only();
-  const bool is_full = rights.may_write && options_.is_full();
+  // As in Redis, a transaction that has begun to write is not stopped at --max-memory.
+  const bool is_full =
+      rights.may_write && options_.is_full() && (context.writes == nullptr || !context.writes->has_written);
   rights.may_add = !is_full || (script->has_flags && script->may_run_without_memory);
   if (is_full && !script->may_run_without_memory)
     return fail(context, "OOM command not allowed when used memory > 'maxmemory'.");
@@ -341,7 +381,10 @@ bool ScriptEngine::run_script(CommandContext& context) {
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;
   const std::size_t start = context.reply.out().size();
-  const std::size_t reply_bytes_max = context.store.memory_limits().script_reply_bytes_max;
+  // The reply to a write must pass through every proxy.
+  const std::size_t reply_bytes_max =
+      std::min(context.store.memory_limits().script_reply_bytes_max,
+               row.is_read_only() ? SIZE_MAX : TransactionReplyBounds(context).whole);
   interpreter().run(*script,
                     {args.subspan(3, positions.size()), args.subspan(3 + positions.size()), reply_bytes_max},
                     calls, context.reply);
@@ -359,10 +402,12 @@ void ScriptEngine::forget_all() {
 }
 
 void ScriptEngine::end_now() {
-  const ScriptEngine& busy = busy_engine();
+  ScriptEngine& busy = busy_engine();
   if (busy.running_ == nullptr) return;
-  if (const CommandWrites* writes = busy.running_->writes(); writes != nullptr && writes->copies != nullptr)
+  const CommandWrites* writes = busy.running_->writes();
+  if (writes != nullptr && writes->copies != nullptr)
     writes->copies->fail("ERR the script was ended; it has had no effect");
+  if (writes != nullptr && !writes->is_for_log && busy.end_ == End::kNone) busy.end_ = End::kEnded;
   busy.lua_->kill();
 }
 
@@ -373,8 +418,9 @@ std::string ScriptEngine::kill() {
   const bool is_overdue = options_.time_limit != nullptr && options_.time_limit->is_overdue();
   // A tenant must not have the shard's keys rebuilt whenever it likes.
   const CommandWrites* writes = busy.running_->writes();
-  const bool may_take_back =
-      writes != nullptr && (tenant_ == kNoTenant || (writes->can_undo && writes->can_undo()));
+  // A cache could roll back, but answers as Redis does.
+  const bool may_take_back = writes != nullptr && writes->is_for_log &&
+                             (tenant_ == kNoTenant || (writes->can_undo && writes->can_undo()));
   if (busy.running_->has_written() && !may_take_back && !is_overdue)
     return "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either "
            "wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.";

@@ -52,6 +52,7 @@ class ScriptEngine final : public ScriptRunner {
   void end_if_dropped(const TenantTable& tenants);
 
   void run(CommandContext& context) override;
+  void run_whole(CommandContext& context, bool is_transaction, const std::function<void()>& run) override;
   Result<std::string> load(std::string_view text) override;
   bool has(std::string_view name) override;
   // Makes it known, if it makes sense. At any time. `is_loaded`: by SCRIPT LOAD, so it stays if there is
@@ -76,8 +77,9 @@ class ScriptEngine final : public ScriptRunner {
   ScriptCalls::Hooks hooks;
 
  private:
-  enum class End : std::uint8_t { kNone, kKilled, kHeldUpOthers, kFailedTrial };
+  enum class End : std::uint8_t { kNone, kKilled, kEnded, kHeldUpOthers, kFailedTrial };
 
+  void run_within_limits(CommandContext& context);
   // True if the script has written.
   bool run_script(CommandContext& context);
   void on_slice_end();

@@ -104,7 +104,9 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
                          .subscribers = environment_.subscribers,
                          .bounds = {.memory_ceiling = memory_ceiling_}};
   run_handler(command_row(CommandId::kTransact), context);
-  if (writes.is_cancelled()) return Error{writes.error()};
+  // The error of a limit on the copies says more than the refusal that it has caused.
+  if (writes.is_refused() && error_.empty()) return Error{writes.error_for(is_transaction(*plan_.row))};
+  if (writes.is_cancelled() && !writes.is_refused()) return Error{writes.error()};
   if (!error_.empty()) return Error{error_};
   return std::string(replies.view());
 }

@@ -8,6 +8,7 @@
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
 #include "dataserver/commands/memory_bound.h"
+#include "dataserver/transactions/part_check.h"
 #include "dataserver/transactions/reply_shape.h"
 
 namespace ringhold {
@@ -56,26 +57,6 @@ Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_ho
     command.runs_at_home ? add_text_to_shape(shape, *next++) : void(shape += command.reply_shape);
   }
   return shape;
-}
-
-bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
-  const CommandRow& row = *command.row;
-  if (row.is_read_only()) return false;
-  if (is_script(row)) return true;
-  const std::uint16_t flags = effects_of(row, command.args).first_key_flags;
-  const bool replaces = row.id == CommandId::kSet || row.id == CommandId::kGetset;
-  return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
-}
-
-// Returns the number by which the limit on the reply's size is divided to get each shard's limit. The replies
-// of all shards are merged, and the merged reply must reach the client if it contains popped elements.
-// Without pops, one shard may use the whole limit, because a later command may delete the data that a read
-// returns.
-std::size_t reply_shares_of(const TransactionPlan& plan) {
-  if (std::ranges::none_of(plan.commands, may_remove_what_it_returns)) return 1;
-  std::size_t shares = plan.runs_at_home() ? 1 : 0;
-  for (const TransactionPlan::Share& share : plan.shares) shares += share.commands.empty() ? 0U : 1U;
-  return shares;
 }
 
 }  // namespace
@@ -132,10 +113,13 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     running = nullptr;
   }
   if (!at_home) return at_home.error();
+  if (const std::string_view why = plan.move ? "" : refusal_by_part_checks(probe_replies, at_home->size());
+      !why.empty())
+    return Error{fmt::format("EXECABORT Transaction discarded because of: {}", why)};
   Result<std::string> shape = shape_of(plan, *at_home);
   if (!shape) return shape.error();
   decision.reply_shape = std::move(*shape);
-  const std::size_t reply_shares = reply_shares_of(plan);
+  const std::size_t reply_shares = plan.reply_shares();
   std::size_t bytes = 0;
   for (std::size_t share = 0; share < writes.size(); ++share) {
     const LockGrant& grant = *grants[share];

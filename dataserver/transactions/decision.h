@@ -38,7 +38,7 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
                         const StepAnswer& grant);
 
 // Decides what each shard has to execute. `probe_replies` are the replies to the reads that
-// ElementMove::probes() returns. While commands run on copies of keys, this function points `running` to
+// ElementMove::probes() returns, or else to the checks of the parts. While commands run on copies of keys, this function points `running` to
 // their CopyRun, so that the caller can stop a paused script. On failure, the caller must write nothing, and
 // the error's message is the reply for the client.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,

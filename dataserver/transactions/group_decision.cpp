@@ -129,14 +129,22 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment
 std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(std::size_t member) const {
   const TransactionPlan& plan = plan_->plan_of(member);
   std::vector<std::string_view> replies;
-  if (!plan.move) return replies;
-  for (const ElementMove::Probe& probe : plan.move->probes(written_keys_.taken_before(*plan.move))) {
-    const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
-    const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
+  const auto add_reply = [&](std::size_t own, std::string_view probe) {
+    const std::size_t share = plan_->members[member].shares[own];
+    const std::size_t position = plan_->shares[share].probes.position_of(probe);
     // The reply may be missing, because a shard skips the remaining reads once their replies have become
     // large.
-    if (position >= grants_[share].probe_replies.size()) return std::nullopt;
+    if (position >= grants_[share].probe_replies.size()) return false;
     replies.emplace_back(grants_[share].probe_replies[position]);
+    return true;
+  };
+  const std::vector<std::string>& checks = plan_->members[member].command->part_checks;
+  for (std::size_t own = 0; own < checks.size(); ++own) {
+    if (!checks[own].empty() && !add_reply(own, checks[own])) return std::nullopt;
+  }
+  if (!plan.move) return replies;
+  for (const ElementMove::Probe& probe : plan.move->probes(written_keys_.taken_before(*plan.move))) {
+    if (!add_reply(plan.share_of(probe.key), probe.encoded)) return std::nullopt;
   }
   // A target of the wrong type is an error only if the source exists, and an earlier transaction may have
   // created or deleted the source.

@@ -81,7 +81,7 @@ class GroupDecision {
   void drop_copies(Store& scratch);
   // Computes the writes of one transaction, and accepts, defers or refuses the transaction.
   void decide_member(std::size_t member, const CopyRun::Environment& environment);
-  // Returns the replies to the reads that an LMOVE or SMOVE has sent with its LOCK requests. Returns nullopt
+  // Returns the replies to the probes that a transaction has sent with its LOCK requests. Returns nullopt
   // if the transaction has to be committed later, under new locks.
   std::optional<std::vector<std::string_view>> find_probe_replies(std::size_t member) const;
   // Estimates the size of the transaction's reply from each of its shards. Returns nullopt if a shard has no

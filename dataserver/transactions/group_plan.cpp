@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/base/text.h"
+#include "dataserver/transactions/part_check.h"
 
 namespace ringhold {
 namespace {
@@ -23,29 +23,6 @@ void merge_last_member(GroupPlan& group) {
   }
 }
 
-// Returns the number of elements between the two ranks of an LRANGE or a similar command, or 0 if that number
-// depends on the key's length.
-std::size_t elements_in_range(CommandArguments args) {
-  if (args.size() < 4) return 0;
-  const auto keeps_ranks = [](std::string_view option) {
-    return equals_ignore_case(option, "withscores") || equals_ignore_case(option, "rev");
-  };
-  const std::optional<std::int64_t> first = parse_int64(args[2]);
-  const std::optional<std::int64_t> last = parse_int64(args[3]);
-  if (!first || !last || (*first < 0) != (*last < 0) || !std::ranges::all_of(args.subspan(4), keeps_ranks))
-    return 0;
-  return static_cast<std::size_t>(std::clamp<std::int64_t>(*last - *first, 0, INT32_MAX)) + 1;
-}
-
-// A command with the flag kFast returns about one element for each argument, unless it is a pop with a count.
-std::size_t elements_returned_by(const TransactionPlan::Command& command, const Effects& effects) {
-  const CommandId id = command.row->id;
-  if (id == CommandId::kLrange || id == CommandId::kZrange || id == CommandId::kZrevrange)
-    return elements_in_range(command.args);
-  const bool may_have_count = (effects.first_key_flags & kKeyDelete) != 0 && command.args.size() > 2;
-  return command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
-}
-
 // Collects the keys whose contents the transaction's reply may contain. Bitmap commands are skipped, because
 // they return only numbers.
 void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
@@ -53,7 +30,7 @@ void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   for (const TransactionPlan::Command& command : plan.commands) {
     if (command.runs_at_home || command.row->group == CommandGroup::kBitmap) continue;
     const Effects effects = effects_of(*command.row, command.args);
-    const std::size_t elements = elements_returned_by(command, effects);
+    const std::size_t elements = elements_returned_by(*command.row, command.args);
     for (std::size_t i = 0; i < command.keys.size(); ++i) {
       if ((effects.flags_of_key(i) & kKeyAccess) == 0) continue;
       const std::size_t share = plan.share_of(command.keys[i]);
@@ -75,6 +52,7 @@ Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic
       plan_transaction(without_atomic(*find_command_row(command->args), command->args), std::move(topology));
   if (!plan) return plan.error();
   command->plan = std::move(*plan);
+  command->part_checks = plan_part_checks(command->plan);
   return PlannedCommandPtr(std::move(command));
 }
 
@@ -117,6 +95,10 @@ GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands) {
     member.command = command;
     merge_last_member(group);
     if (commands.size() > 1) find_returned_keys(group, member);
+    for (std::size_t own = 0; own < member.shares.size(); ++own) {
+      if (!command->part_checks[own].empty())
+        group.shares[member.shares[own]].probes.add(command->part_checks[own]);
+    }
     const std::optional<ElementMove>& move = command->plan.move;
     if (!move) continue;
     for (const ElementMove::Probe& probe : move->probes(moves[{move->source, move->from}]++))

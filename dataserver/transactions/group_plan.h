@@ -16,6 +16,7 @@ struct PlannedCommand {
   std::vector<std::string_view> args;
   RespVersion resp = RespVersion::k2;
   TransactionPlan plan;
+  std::vector<std::string> part_checks;  // See plan_part_checks().
 };
 using PlannedCommandPtr = std::shared_ptr<const PlannedCommand>;
 

@@ -13,6 +13,7 @@
 #include "dataserver/store/types/stream/stream_value.h"
 #include "dataserver/transactions/copy_source.h"
 #include "dataserver/transactions/element_move.h"
+#include "dataserver/transactions/part_check.h"
 
 namespace ringhold {
 namespace {
@@ -107,15 +108,22 @@ void LockedKeyReader::record_copy(std::string_view key, std::size_t bytes) {
 
 std::string LockedKeyReader::run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
   std::vector<std::string_view> args;
-  const CommandRow* row =
-      decode_arguments(encoded, args) && args.size() > 1 ? find_command_row(args) : nullptr;
-  if (row == nullptr || !row->has(kReadOnly) || row->has(kInternal) || store_handler(row->id) == nullptr)
+  const bool is_decoded = decode_arguments(encoded, args) && args.size() > 1;
+  const bool is_check = is_decoded && args[0] == kPartCheck;
+  const CommandRow* row = is_decoded ? find_command_row(args) : nullptr;
+  if (!is_check &&
+      (row == nullptr || !row->has(kReadOnly) || row->has(kInternal) || store_handler(row->id) == nullptr))
     return "-ERR malformed step of a transaction\r\n";
-  if (!is_in_grant(args[1], grant)) return {};
+  if (!is_check && !is_in_grant(args[1], grant)) return {};
   ByteBuffer bytes;
   ReplyWriter reply(bytes, resp);
   CommandContext context =
       shard_.state().begin_command(args, {}, /*is_write=*/false, grant.lock_time, 0, reply);
+  if (is_check) {
+    context.clustered = true;
+    context.bounds.logged_reply_bytes_max = shard_.state().peer_reply_bytes_max();
+    return run_part_check(context);
+  }
   run_handler(*row, context);
   return std::string(bytes.view());
 }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/base/bug.h"
+#include "common/base/text.h"
 #include "common/command/effects.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
@@ -37,6 +38,29 @@ bool is_in_one_slot(const CommandKeys& keys) {
 bool can_run_in_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
   if (keys.empty() || is_script(row) || effects_of(row, args).growth.is_costly) return false;
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
+}
+
+bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
+  const CommandRow& row = *command.row;
+  if (row.is_read_only()) return false;
+  if (is_script(row)) return true;
+  const std::uint16_t flags = effects_of(row, command.args).first_key_flags;
+  const bool replaces = row.id == CommandId::kSet || row.id == CommandId::kGetset;
+  return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
+}
+
+// Returns the number of elements between the two ranks of an LRANGE or a similar command, or 0 if that number
+// depends on the key's length.
+std::size_t elements_in_range(CommandArguments args) {
+  if (args.size() < 4) return 0;
+  const auto keeps_ranks = [](std::string_view option) {
+    return equals_ignore_case(option, "withscores") || equals_ignore_case(option, "rev");
+  };
+  const std::optional<std::int64_t> first = parse_int64(args[2]);
+  const std::optional<std::int64_t> last = parse_int64(args[3]);
+  if (!first || !last || (*first < 0) != (*last < 0) || !std::ranges::all_of(args.subspan(4), keeps_ranks))
+    return 0;
+  return static_cast<std::size_t>(std::clamp<std::int64_t>(*last - *first, 0, INT32_MAX)) + 1;
 }
 
 class Planner {
@@ -186,6 +210,24 @@ bool TransactionPlan::runs_at_home() const {
 bool TransactionPlan::depends_on_locked_state() const {
   return move || has_copies() ||
          std::ranges::any_of(shares, [](const Share& share) { return !share.watched.empty(); });
+}
+
+// The replies of all shards are merged, and the merged reply must reach the client if it contains popped
+// elements. Without pops, one shard may use the whole limit, because a later command may delete the data that a
+// read returns.
+std::size_t TransactionPlan::reply_shares() const {
+  if (std::ranges::none_of(commands, may_remove_what_it_returns)) return 1;
+  std::size_t count = runs_at_home() ? 1 : 0;
+  for (const Share& share : shares) count += share.commands.empty() ? 0U : 1U;
+  return count;
+}
+
+// A command with the flag kFast returns about one element for each argument, unless it is a pop with a count.
+std::size_t elements_returned_by(const CommandRow& row, CommandArguments args) {
+  if (row.id == CommandId::kLrange || row.id == CommandId::kZrange || row.id == CommandId::kZrevrange)
+    return elements_in_range(args);
+  const bool may_have_count = (effects_of(row, args).first_key_flags & kKeyDelete) != 0 && args.size() > 2;
+  return row.has(kFast) && !may_have_count ? args.size() - 1 : 0;
 }
 
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology) {

@@ -73,7 +73,12 @@ struct TransactionPlan {
   // Returns true if the transaction uses copies of keys, reads of elements or WATCH. These show the keys as
   // they were at the LOCK, so earlier writes under the same lock could invalidate them.
   bool depends_on_locked_state() const;
+  // Returns the number by which the limit on the reply's size is divided to get each shard's limit.
+  std::size_t reply_shares() const;
 };
+
+// Returns how many elements of its key the command may return, or 0 if it may return all.
+std::size_t elements_returned_by(const CommandRow& row, CommandArguments args);
 
 // `command` is the client's command, without the ATOMIC wrapper. On failure, the error's message is the reply
 // for the client.

@@ -286,17 +286,16 @@ def a_pop_that_does_not_fit_the_proxy_takes_nothing(start):
             assert is_error(client.command(*pop), TOO_LARGE), pop
             assert client.command("LLEN", jobs) == 20, pop
         for first in (jobs, other):
-            assert is_error(transaction(("EXISTS", first), ("LPOP", jobs, 20))[1], TOO_LARGE)
+            assert is_error(transaction(("EXISTS", first), ("LPOP", jobs, 20)), "EXECABORT")
             assert client.command("LLEN", jobs) == 20
-        # Each reply fits, but not both: the read gives way.
-        read, popped = transaction(("LRANGE", jobs, 0, 6), ("LPOP", jobs, 7))
-        assert is_error(read, TOO_LARGE) and len(popped) == 7
+        # Each reply fits, but not both.
+        assert is_error(transaction(("LRANGE", jobs, 0, 6), ("LPOP", jobs, 7)), "EXECABORT")
+        assert len(client.command("LPOP", jobs, 7)) == 7
         # The same for pops at two shards.
         for _ in range(7):
             client.command("RPUSH", other, b"x" * MB)
-        replies = transaction(("LPOP", jobs, 7), ("LPOP", other, 7))
-        popped = sum(len(reply) for reply in replies if isinstance(reply, list)) if isinstance(replies, list) else 0
-        assert client.command("LLEN", jobs) + client.command("LLEN", other) + popped == 20, str(replies)[:200]
+        assert is_error(transaction(("LPOP", jobs, 7), ("LPOP", other, 7)), "EXECABORT")
+        assert client.command("LLEN", jobs) + client.command("LLEN", other) == 20
         # A read that fits the proxy is answered, since the transaction deletes its key.
         for counter in (f"{{{jobs}}}count", f"{{{other}}}count"):
             client.command("DEL", jobs)

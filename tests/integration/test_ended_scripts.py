@@ -158,16 +158,17 @@ def a_script_does_not_keep_a_follower_behind():
 
 
 @case(timeout=60)
-def on_a_cache_the_writes_of_an_ended_script_stay():
+def a_cache_rolls_back_a_script_that_holds_up_others():
     with Cluster(1, dataserver_flags=LIMIT) as cluster:
         shop = two_tenants(cluster)
+        expected = held_by(shop)
         with shop.connect() as client, logged_in(cluster.proxy, "other") as other, cluster["a"].connect() as outsider:
-            send_all(client, ("MULTI",), *[("EVAL", WRITES + LOOP, 0)] * 50, ("EXEC",))
+            send_all(client, ("MULTI",), ("EVAL", WRITES, 0), *[("EVAL", FLUSH + LOOP, 0)] * 49, ("EXEC",))
             wait_unkillable(outsider)
             assert other.command("SET", "k", 1) == "OK"
-            replies = [client.reply() for _ in range(52)][-1]
-            assert says(replies[0], "its writes stay") and says(replies[-1], "this one was not run"), replies
-            assert client.command("GET", "new") == b"1"
+            reply = [client.reply() for _ in range(52)][-1]
+            assert says(reply, "EXECABORT") and says(reply, "held up others"), reply
+        keyspace.expect_same(held_by(shop), expected)
 
 
 @case(timeout=60)

@@ -42,9 +42,12 @@ def ask_for_too_much(say):
     for command in GREEDY:
         assert isinstance(say(*command), Exception), command[:3]
         assert say("MULTI") == "OK" and say(*command) == say("INCR", "{t}count") == "QUEUED"
-        refused, count = say("EXEC")
-        assert isinstance(refused, Exception) and count > 0, command[:3]
-    assert say("EXISTS", "{t}result") == 0
+        reply = say("EXEC")
+        if command[0] == "LCS":  # Redis has this limit, too.
+            assert isinstance(reply[0], Exception) and reply[1] == 1, reply
+        else:
+            assert str(reply).startswith("EXECABORT"), command[:3]
+    assert say("EXISTS", "{t}result") == 0 and say("GET", "{t}count") == b"1"
 
     # Redis lets these pass its limit, and so does Ringhold, up to a ceiling.
     assert say("XGROUP", "CREATE", "{t}stream", "group", "$", "MKSTREAM") == "OK"
@@ -118,7 +121,7 @@ def replicas_refuse_what_does_not_fit_and_start_again():
             server.start()
         cluster.wait_whole()
         with cluster.proxy.redis() as client:
-            assert int(client.get("{t}count")) == len(GREEDY)
+            assert int(client.get("{t}count")) == 1
         peaks += [peak_mb(server) for server in servers]
         note(f"peaks: {peaks} MB of {rule_mb(True):.0f}")
         assert SANITIZED or max(peaks) <= rule_mb(True)

@@ -50,6 +50,7 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"read-script-not-counted", "for WATCH, a leader does not count a read-only script that its log counts"},
     {"changed-keys-unbounded", "one command records more changed keys than a snapshot may have"},
     {"memory-checked-too-early", "--max-memory is checked only before the commands in front are applied"},
+    {"cache-keeps-half", "a cache does not roll back a transaction or script that a limit has refused"},
     {"transaction-reply-unbounded", "the reply to EXEC may have any size"},
     {"added-words-not-decoded",
      "a command that has grown beyond a client's limit of words cannot be decoded"},

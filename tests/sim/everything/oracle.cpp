@@ -10,7 +10,6 @@
 #include "common/command/stream_options.h"
 #include "common/resp/error_kinds.h"
 #include "tests/sim/everything/reply_match.h"
-#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -28,13 +27,6 @@ bool deletes_its_keys(const Call& call) {
 bool flushes_libraries(const Call& call) {
   return call.row->id == CommandId::kFunctionFlush ||
          (call.row->id == CommandId::kFunctionRestore && call.has_word("FLUSH"));
-}
-
-bool may_reach_write_limit(const Call& script) {
-  std::size_t bytes = 0;
-  for (const std::string& word : script.words) bytes += word.size() + limits::kScratchBytesPerWord;
-  return bytes >
-         std::min<std::size_t>(memory_caps.script_writes_bytes_max, memory_caps.memory_overdraft_bytes);
 }
 
 std::vector<NamedKey> named_keys(const Call& call) {
@@ -133,15 +125,13 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
 // The keys stay compared, so a wrong claim shows at their next use.
 void Oracle::take_refusal(const Call& call, const ReplyValue& reply) {
   ++stats_.refused;
-  if (claims_execution(reply)) return take_unseen(call, /*may_be_refused=*/false);
-  // Exempt by docs/errors.md: "a script keeps what it wrote before its error"
-  if (is_script(*call.row) && !claims_no_effect(reply)) mark(call, Uncertainty::kUnknown);
+  if (claims_execution(reply)) take_unseen(call, /*may_be_refused=*/false);
 }
 
 // The call was executed, and its reply was dropped. That may have shown a random choice, or that a limit has
 // refused one of its inner commands.
 void Oracle::take_unseen(const Call& call, bool may_be_refused) {
-  if (call.is_transaction() || (is_script(*call.row) && !may_be_refused && !may_reach_write_limit(call))) {
+  if (call.is_transaction() || (is_script(*call.row) && !may_be_refused)) {
     for (const Call& inner : call.inner) take_unseen(inner, /*may_be_refused=*/true);
     return;
   }
@@ -158,6 +148,10 @@ void Oracle::take_unseen(const Call& call, bool may_be_refused) {
 void Oracle::take_inner(const Call& call, std::span<const ReplyValue> replies, const Context& context) {
   if (replies.size() != call.inner.size())
     return complain_of(call, fmt::format("it has {} replies", replies.size()));
+  // Exempt by docs/databases.md: "checks each command against the keys as they were before the transaction"
+  const bool is_whole = context.in_script || (call.writes() && call.group.database.is_whole());
+  if (is_whole && std::ranges::any_of(replies, is_own_limit))
+    complain_of(call, "a limit has refused only one of its commands");
   for (std::size_t i = 0; i < replies.size(); ++i) take_result(call.inner[i], replies[i], context);
 }
 

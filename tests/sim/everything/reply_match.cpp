@@ -95,6 +95,11 @@ bool claims_no_effect(const ReplyValue& reply) {
                              "on keys of several slots", "not executed", "no effect"});
 }
 
+bool is_own_limit(const ReplyValue& reply) {
+  return says_one_of(reply, {"reply is too large", "more memory than is left", "has exceeded", "too much",
+                             "not enough memory", "too many steps"});
+}
+
 bool is_refusal(const ReplyValue& reply) {
   return claims_no_effect(reply) ||
          says_one_of(reply, {"OOM ", "too large", "too many", "has exceeded", "too much", "not enough memory",

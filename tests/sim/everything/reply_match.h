@@ -22,6 +22,8 @@ bool is_uncertain(const ReplyValue& reply);
 bool is_unavailable(const ReplyValue& reply);
 // The command was refused for the state of the cluster or for a limit, which the oracle does not have.
 bool is_refusal(const ReplyValue& reply);
+// Whether it is the error of a limit that Redis lacks.
+bool is_own_limit(const ReplyValue& reply);
 // What such an error says beyond that.
 bool claims_execution(const ReplyValue& reply);
 bool claims_no_effect(const ReplyValue& reply);

@@ -100,6 +100,17 @@ std::uint64_t budget_of(const Words& words, const Growth& growth, Wrapping wrapp
   return bytes;
 }
 
+// A cache saves what a transaction or script writes to, and a rollback builds those values anew.
+std::uint64_t saved_bytes_of(const Store& store, const Words& words, Wrapping wrapping) {
+  if (!row_of(words).is_write() || (wrapping != Wrapping::kScript && wrapping != Wrapping::kTransaction))
+    return 0;
+  std::uint64_t bytes = 0;
+  for (const std::string& word : std::set<std::string>(words.begin(), words.end())) {
+    if (const Entry* entry = store.peek(store.hash(word))) bytes += entry->bytes();
+  }
+  return bytes;
+}
+
 void measure(LargeKeys& keys, const Words& words, Wrapping wrapping, Faults& faults) {
   const Words sent = wrapped(words, wrapping);
   const Growth growth = effects_of(words).growth;
@@ -110,6 +121,7 @@ void measure(LargeKeys& keys, const Words& words, Wrapping wrapping, Faults& fau
   if (growth.is_costly || wrapping == Wrapping::kScript)
     bounds.memory_ceiling = store.live_bytes() + kRoomBytes;
   const std::vector<std::string_view> args = views_of(sent);
+  const std::uint64_t budget = budget_of(words, growth, wrapping) + saved_bytes_of(store, words, wrapping);
   const std::uint64_t changes = store.changes();
   ByteBuffer reply;
   std::size_t peak_bytes = 0;
@@ -118,7 +130,6 @@ void measure(LargeKeys& keys, const Words& words, Wrapping wrapping, Faults& fau
     keys.shard.run(args, bounds, reply);
     peak_bytes = peak.bytes();
   }
-  const std::uint64_t budget = budget_of(words, growth, wrapping);
   faults.expect(peak_bytes <= budget, words, "takes too much",
                 fmt::format("in {}: {} KB of {}", sent.front(), peak_bytes / kKiB, budget / kKiB));
   const bool has_changed = store.changes() != changes;

@@ -165,7 +165,7 @@ TEST_CASE("undo: what was not set aside has the state rebuilt") {
         {{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)"}});
   }
   SUBCASE("too many keys") {
-    shard.run_uncommitted({script("for i = 1, 70000 do redis.call('incr', i) end")});
+    shard.run_uncommitted({script("for i = 1, 70000 do redis.call('incr', ('k'):rep(128) .. i) end")});
   }
   SUBCASE("a stream with many consumers") {
     shard.run_ahead({{"XGROUP", "CREATE", "x", "g", "0", "MKSTREAM"},

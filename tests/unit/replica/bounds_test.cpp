@@ -113,22 +113,39 @@ TEST_CASE_FIXTURE(BoundedShard,
   CHECK(agree());
 }
 
-TEST_CASE_FIXTURE(BoundedShard, "bounds: a transaction or script goes beyond --max-memory, but not far") {
+TEST_CASE_FIXTURE(BoundedShard, "bounds: a transaction or script that passes the ceiling is rolled back") {
   leader->memory = {kBound, {}};
-  SUBCASE("a transaction, whose plain writes are all executed") {
-    std::vector<Words> commands = repeated({"COPY", "k", "*"});
-    commands.push_back({"INCR", "n"});
-    const Replies got = elements_of(run_ahead({transaction(commands)}).front());
-    CHECK(count_of(got, "-OOM") >= 25);
-    CHECK(follower->get("n") == "1");
-  }
-  SUBCASE("a script") {
-    const Replies got =
-        run_ahead({script("for i = 1, 40 do redis.call('SETRANGE', 'key' .. i, 80000, 'x') end")});
-    CHECK(got.front().starts_with("-OOM"));
-  }
-  CHECK(follower->store.live_bytes() > kBound + kLarge);
-  CHECK(follower->store.live_bytes() < leader->memory.ceiling(leader->store) + 2 * kLarge);
+  const auto fill = [](int keys) {
+    return script("for i = 1, " + std::to_string(keys) +
+                  " do redis.pcall('SETRANGE', 'key' .. i, 80000, 'x') end");
+  };
+  std::vector<Words> commands = repeated({"COPY", "k", "*"});
+  commands.push_back({"INCR", "n"});
+  CHECK(run_ahead({transaction(commands)})
+            .front()
+            .starts_with("-EXECABORT Transaction discarded because of: OOM"));
+  CHECK(run_ahead({fill(40)}).front().starts_with("-OOM"));
+  CHECK(leader->store.size() == 1);
+  CHECK(agree());
+  // Below the ceiling, it runs to its end.
+  CHECK(run_ahead({fill(10)}).front() == "$-1\r\n");
+  CHECK(follower->store.live_bytes() > kBound);
+  CHECK(agree());
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: a reply that does not fit rolls back more than a script could") {
+  const ShrunkLimit undo(limits::undo_bytes_max, kLarge);
+  stamps = true;
+  apply(std::vector<Words>(5, {"RPUSH", "l", large}));
+  apply({{"WATCH", "l"}});
+  const Words drain = transaction({{"RENAME", "l", "m"}, {"LRANGE", "m", "0", "-1"}, {"DEL", "m"}});
+  const std::string entry = run_uncommitted({{"INCR", "n"}, drain, {"INCR", "n"}});
+  CHECK(!leader->state.is_spoiled());
+  const Replies got = commit(entry);
+  REQUIRE(got.size() == 2);
+  CHECK(got.back().starts_with("-EXECABORT Transaction discarded because of: ERR the reply is too large"));
+  CHECK(apply_one({"LLEN", "l"}) == ":5\r\n");
+  CHECK(leader->get("n") == "1");
   CHECK(agree());
 }
 
@@ -138,7 +155,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: SORT does not store a list that is larg
          {"RPUSH", "l", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a"}});
   const Words sort = {"SORT", "l", "BY", "nosort", "GET", "value:*", "STORE", "sorted"};
   CHECK(run_ahead({sort}).front().starts_with("-OOM"));
-  CHECK(run_ahead({transaction({sort})}).front().starts_with("*1\r\n-OOM"));
+  CHECK(run_ahead({transaction({sort})}).front().starts_with("-EXECABORT"));
   CHECK(follower->store.size() == 3);
 }
 
@@ -156,7 +173,7 @@ TEST_CASE_FIXTURE(BoundedShard,
   CHECK(follower->store.used_bytes() < 8 * kLarge);
 }
 
-TEST_CASE("bounds: reads that do not fit into the reply to EXEC are errors, and its writes are executed") {
+TEST_CASE("bounds: in a transaction that a leader has logged as it is, only the large reads are errors") {
   for (const ReleaseLevel level : {kLevelOfFunctions, kOwnLevel}) {
     BoundedShard shard(level);
     shard.stamps = true;
@@ -247,12 +264,14 @@ TEST_CASE_FIXTURE(BoundedShard,
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write without end") {
   memory_limits.script_messages_bytes_max = 1000;
   leader->memory = {kBound, {}};
-  const Replies got =
-      run_ahead({script("for i = 1, 100 do redis.call('PUBLISH', 'c', 'm') end"),
-                 script("for i = 1, 100 do redis.call('SET', 'a', redis.call('GET', 'k')) end")});
-  CHECK(got.front().starts_with("-ERR the script has published too much"));
-  CHECK(got.back().starts_with("-ERR the script has exceeded the write limit"));
-  CHECK(last_entry_bytes < kBound + 2 * kLarge);
+  CHECK(run_ahead({script("redis.call('INCR', 'n') while true do redis.pcall('PUBLISH', 'c', 'm') end")})
+            .front()
+            .starts_with("-ERR the script has published too much"));
+  CHECK(run_ahead({script("while true do redis.pcall('SET', 'a', redis.call('GET', 'k')) end")})
+            .front()
+            .starts_with("-ERR the script has exceeded the write limit"));
+  CHECK(leader->store.size() == 1);
+  CHECK(agree());
 }
 
 TEST_CASE_FIXTURE(TwoReplicas, "bounds: a command in the log is applied, however many words it has") {

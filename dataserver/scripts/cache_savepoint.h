@@ -1,0 +1,57 @@
+// CacheSavepoint lets a cache roll back one transaction or script. It saves nothing before the first write.
+//
+// It lives on the stack while the command runs. A durable shard rolls back with BatchUndo instead.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "dataserver/backup/key_undo.h"
+#include "dataserver/commands/command_writes.h"
+
+namespace ringhold {
+
+class CacheSavepoint final : public Savepoint, private KeyObserver {
+ public:
+  // `context` is that of the whole transaction or script.
+  explicit CacheSavepoint(const CommandContext& context) : context_(context), store_(context.store) {}
+  ~CacheSavepoint() override;
+  CacheSavepoint(const CacheSavepoint&) = delete;
+  CacheSavepoint& operator=(const CacheSavepoint&) = delete;
+
+  bool before_write(const CommandRow& row, std::span<const std::string_view> args) override;
+  void flush(DatabaseSet databases) override;
+  // Exactly one of these two must be called when the command has ended.
+  void commit();
+  void roll_back();
+
+ private:
+  // The part of a long string that one command has overwritten.
+  struct Patch {
+    NamedKey key;
+    std::size_t size = 0;  // The size of the whole string before the command.
+    std::size_t first = 0;
+    std::string bytes;
+  };
+
+  void begin();
+  // Saves only the bytes that the command will overwrite, and returns true, if that is cheaper than a copy.
+  bool save_patch(const CommandRow& row, std::span<const std::string_view> args);
+  void restore_patch(const Patch& patch);
+  void before_change(const HashedKey& key) override;
+  void before_flush(std::uint32_t first, std::uint32_t end) override;
+  void before_drop(Slot slot) override { before_flush(slot.value, slot.value + 1U); }
+
+  const CommandContext& context_;
+  Store& store_;
+  std::optional<KeyUndo> keys_;  // Set from the first write on.
+  std::vector<Patch> patches_;
+  std::size_t patch_bytes_ = 0;
+  bool is_patching_ = false;  // True if the current write has a Patch.
+  std::size_t events_before_ = 0;
+  DatabaseSet flushed_;
+};
+
+}  // namespace ringhold
