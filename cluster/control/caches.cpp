@@ -80,15 +80,11 @@ std::vector<std::string> caches_in(const Servers& servers, const Topology& runni
   return caches;
 }
 
-std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running,
-                                          const std::vector<ShardSpec>& next, MonoTime now) {
+std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running, MonoTime now) {
   std::vector<std::string> caches;
   for (const Shard& shard : running.shards) {
     if (shard.is_durable() || is_cache_present(find(servers, shard.replicas.front()), now)) continue;
-    const bool stays = std::any_of(next.begin(), next.end(),
-                                   [&shard](const ShardSpec& spec) { return spec.name == shard.name; });
-    if ((stays || has_backup_file(servers, shard)) && !broken("absent-cache-given-up"))
-      caches.push_back(shard.name);
+    if (!broken("absent-cache-given-up")) caches.push_back(shard.name);
   }
   return caches;
 }

@@ -1,6 +1,6 @@
-// Determines where the keys of cache shards are, from the reports of their servers. A cache with a backup
-// file keeps its keys while it is down, and may come back with them at any address. So edits of the topology
-// treat such a cache like a durable shard.
+// Determines where the keys of cache shards are, from the reports of their servers. A cache that does not answer
+// may still have its keys: in its backup file, or in the memory of a process that is paused or cut off. So edits
+// of the topology treat a cache like a durable shard, and only CLUSTER FORGET gives up its keys.
 #pragma once
 
 #include <optional>
@@ -13,10 +13,6 @@ namespace ringhold::control {
 
 // Returns true if the cache has a backup file, or if this process has never heard from the cache.
 bool has_backup_file(const Servers& servers, const Shard& shard);
-// Returns true if the shard's keys survive a restart, so that only CLUSTER FORGET may give them up.
-inline bool keeps_keys_on_disk(const Servers& servers, const Shard& shard) {
-  return shard.is_durable() || has_backup_file(servers, shard);
-}
 
 // Returns true if the server is up and holds the keys of the cache `shard`. `server` may be null.
 bool holds_cache(const ServerFacts* server, const Shard& shard);
@@ -25,10 +21,8 @@ bool has_left_its_address(const Servers& servers, const Shard& shard);
 
 // Returns the names of the caches in `running` that are up, or were up until a moment ago.
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);
-// Returns the names of the caches that are down, and whose slots cannot be reassigned until they return. A
-// cache is not included if it has no backup file and `next` does not list it, because its keys are given up.
-std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running,
-                                          const std::vector<ShardSpec>& next, MonoTime now);
+// Returns the names of the caches that are down, and whose slots cannot be reassigned until they return.
+std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running, MonoTime now);
 
 // Returns the caches that have left their old addresses, and whose keys are now at the addresses in `next`.
 std::vector<ShardFounder> moved_caches(const Servers& servers, const Topology& running,

@@ -73,11 +73,8 @@ void Reconciler::on(const ServerSaid& event) {
   if (!now.is_up) {
     const bool was_asked = before.is_up && under_way_ && under_way_->request.to == event.address;
     if (was_asked) lose_request();
-    // An edit that adds this server may be waiting for its report; and if it was being removed, its keys may
-    // be lost.
-    const Shard* shard = topology_ == nullptr ? nullptr : topology_->find_shard_at(event.address);
-    const bool was_leaving = before.is_up && shard != nullptr && shard->leaves;
-    if (was_asked || was_leaving || (!before.is_up && before.why_down != now.why_down)) pursue();
+    // An edit that adds this server may be waiting for its report.
+    if (was_asked || (!before.is_up && before.why_down != now.why_down)) pursue();
     return;
   }
   const bool leads_anew = now.leads && (!before.is_up || now.leadership != before.leadership);
@@ -134,7 +131,7 @@ void Reconciler::list_servers() {
 
 void Reconciler::pursue() {
   if (under_way_ || (topology_ == nullptr && recall())) return;
-  if (topology_ != nullptr && (pursue_founders() || pursue_leavers() || pursue_databases())) return;
+  if (topology_ != nullptr && (pursue_founders() || pursue_databases())) return;
   if (!wanted_ && file_ && is_taken_back_request_made()) {
     wanted_ = FileRead{file_->file};
     basis_.catch_up(file_->file);

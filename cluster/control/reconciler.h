@@ -203,7 +203,7 @@ class Reconciler {
   void pursue_edit();
   // The server that decides the wanted edit: the authority's leader, or its cache at a new address.
   const Address& decider_of_wanted() const;
-  void pursue_takeover(const Shard& authority, const Address& asked);
+  void wait_for_authority(const Shard& authority, const Address& asked);
   // Whether to wait for a server that the edit adds to identify itself.
   bool is_newcomer_awaited();
   // What the authority needs to know about servers for an edit to `next`.
@@ -217,22 +217,16 @@ class Reconciler {
   bool is_stopped_by_keys();
   // Whether the edit has to wait, or was refused, because nobody could serve a shard's keys after it.
   bool would_strand_keys();
-  // Reassigns the slots of removed caches without a backup file that died before they had handed over their
-  // keys.
-  bool pursue_leavers();
   // Whether the file has databases or a revision, and some server does not support that yet.
   bool is_ahead_of_servers();
   // Has the whole databases assigned to shards once all servers support them.
   bool pursue_databases();
-  // The server that decides in place of a dead authority that the wanted edit removes; null if the edit keeps
-  // the authority, or keeps no shard.
-  const Address* takeover_candidate() const;
   void on_conflict(const std::string& message, TopologyVersion expected);
   void forget_authority(const ChangeAsked& change);
 
   void request(const Address& to, TopologyVersion expected, const std::vector<ShardSpec>& specs,
                bool takeover, EditAsk ask);
-  void request_wanted(const Address& to, TopologyVersion expected, bool takeover = false);
+  void request_wanted(const Address& to, TopologyVersion expected);
   // The request's answer was lost: the edit may have been made, or may still be made.
   void lose_request();
   // Whether the running topology is the result of a request whose answer was lost.

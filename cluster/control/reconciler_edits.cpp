@@ -52,7 +52,7 @@ ShardNews Reconciler::news(const std::vector<ShardSpec>& next) const {
                   caches_in(servers_, *topology_, now_),
                   /*forgotten=*/{},
                   know_databases(servers_),
-                  absent_caches_in(servers_, *topology_, next, now_)};
+                  absent_caches_in(servers_, *topology_, now_)};
   for (ShardFounder& cache : moved_caches(servers_, *topology_, next))
     known.founders.push_back(std::move(cache));
   return known;
@@ -71,13 +71,15 @@ Result<Topology> Reconciler::preview(const ServersFile& file) const {
 }
 
 bool Reconciler::is_stopped_by_keys() {
-  const ShardNews known = news(wanted_->file.servers);
+  ShardNews known = news(wanted_->file.servers);
+  // Otherwise the slots of caches would seem to need no move, and the edit would go ahead without their keys.
+  const bool keys_can_move = std::exchange(known.keys_can_move, true);
   const Result<Topology> next =
       edit_topology(*topology_, wanted_->file, rng_, /*new_generation=*/false, known);
   if (!next.ok() || next->wanted.empty()) return false;  // without one, the authority will say why
   if (std::string refused = caches_that_get_keys(servers_, *next); !refused.empty()) {
     settle(std::move(refused));
-  } else if (!known.keys_can_move) {
+  } else if (!keys_can_move) {
     wait_for(why_keys_stay(wanted_->file.servers));
     look_again_in(limits::kTakeoverAfter);
   } else {
@@ -96,27 +98,6 @@ bool Reconciler::would_strand_keys() {
     settle(std::move(stranded->why));
   }
   return true;
-}
-
-bool Reconciler::pursue_leavers() {
-  for (const Shard& shard : topology_->shards) {
-    const ServerFacts* one = find(servers_, shard.replicas.front());
-    if (!shard.leaves || one == nullptr || one->is_up || keeps_keys_on_disk(servers_, shard)) continue;
-    const MonoTime::duration down = now_ - one->down_since;
-    const bool decided = shard.name == topology_->authority;
-    const auto successor = std::find_if(topology_->shards.begin(), topology_->shards.end(),
-                                        [](const Shard& other) { return !other.leaves; });
-    const Address& to =
-        leader_or_first(servers_, decided ? *successor : *topology_->find_shard(topology_->authority));
-    if (down < limits::kTakeoverAfter || !server(to).is_up) {
-      look_again_in(limits::kTakeoverAfter);
-      continue;
-    }
-    request(to, version(), topology_->specs(), /*takeover=*/decided, EditAsk::kMovingEdit);
-    under_way_->superseded = true;  // it does not come from the file
-    return true;
-  }
-  return false;
 }
 
 bool Reconciler::pursue_databases() {
@@ -171,7 +152,7 @@ void Reconciler::pursue_edit() {
   }
   if (is_stopped_by_keys() || would_strand_keys()) return;
   const Address& to = decider_of_wanted();
-  if (!server(to).is_up) return pursue_takeover(*topology_->find_shard(topology_->authority), to);
+  if (!server(to).is_up) return wait_for_authority(*topology_->find_shard(topology_->authority), to);
   request_wanted(to, topology_->version);
 }
 
@@ -184,34 +165,17 @@ const Address& Reconciler::decider_of_wanted() const {
   return leader_or_first(servers_, authority);
 }
 
-// Removing a dead authority is safe if it is a cache without a backup file: it has lost its state, so no
-// decision can conflict.
-void Reconciler::pursue_takeover(const Shard& authority, const Address& asked) {
-  const ServerFacts& dead = server(asked);
-  const Address* candidate = takeover_candidate();
-  if (candidate != nullptr && now_ - dead.down_since >= limits::kTakeoverAfter && server(*candidate).is_up)
-    return request_wanted(*candidate, topology_->version, /*takeover=*/true);
+// An authority that does not answer may only be paused or cut off, so only CLUSTER FORGET replaces it.
+void Reconciler::wait_for_authority(const Shard& authority, const Address& asked) {
   const auto is_running = [&](const Address& address) {
     return server(address).is_up && is_replica_of(server(address), authority);
   };
   const std::string advice =
-      keeps_keys_on_disk(servers_, authority) && std::ranges::none_of(authority.replicas, is_running)
+      std::ranges::none_of(authority.replicas, is_running)
           ? fmt::format("; if it is lost for good: `ringhold cluster forget {}`", authority.name)
           : "";
   wait_for(fmt::format("shard '{}' at {}, which decides the topology, is down ({}){}", authority.name,
-                       asked.text(), dead.why_down, advice));
-  if (candidate != nullptr) look_again_in(limits::kTakeoverAfter);
-}
-
-const Address* Reconciler::takeover_candidate() const {
-  // Such a shard keeps its decisions, too, even while it has no leader.
-  if (keeps_keys_on_disk(servers_, *topology_->find_shard(topology_->authority))) return nullptr;
-  const Address* first = nullptr;
-  for (const ShardSpec& shard : wanted_->file.servers) {
-    if (shard.name == topology_->authority) return nullptr;
-    if (first == nullptr && topology_->find_shard(shard.name) != nullptr) first = &shard.replicas.front();
-  }
-  return first;
+                       asked.text(), server(asked).why_down, advice));
 }
 
 // --- under way ---
@@ -231,15 +195,15 @@ void Reconciler::request(const Address& to, TopologyVersion expected, const std:
   if (ask == EditAsk::kMovingEdit) made.know_databases = know_databases(servers_);
   if (ask == EditAsk::kMovingEdit && topology_ != nullptr) {
     made.caches = caches_in(servers_, *topology_, now_);
-    made.absent_caches = absent_caches_in(servers_, *topology_, specs, now_);
+    made.absent_caches = absent_caches_in(servers_, *topology_, now_);
   }
   out_.request = under_way_->request;
 }
 
-void Reconciler::request_wanted(const Address& to, TopologyVersion expected, bool takeover) {
+void Reconciler::request_wanted(const Address& to, TopologyVersion expected) {
   const bool keys_can_move =
       topology_ == nullptr ? know_databases(servers_) : why_keys_stay(wanted_->file.servers).empty();
-  request(to, expected, wanted_->file.servers, takeover,
+  request(to, expected, wanted_->file.servers, /*takeover=*/false,
           keys_can_move ? EditAsk::kMovingEdit : EditAsk::kEdit);
   under_way_->request.revision = out_.request->revision = wanted_->file.revision;
   pending_ = Pending{"", "being applied"};

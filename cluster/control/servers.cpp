@@ -223,16 +223,25 @@ std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology
   const ServerFacts* coming = find(servers, then);
   const bool is_coming_up = coming != nullptr && coming->is_up;
   const std::string why_down = coming == nullptr ? "connecting" : coming->why_down;
-  const bool has_file = has_backup_file(servers, shard) && running.serves(shard);
+  const bool has_slots = running.serves(shard);
+  const bool has_file = has_backup_file(servers, shard) && has_slots;
   if (has_left_its_address(servers, shard)) {
-    if (!has_file || holds_cache(coming, shard) || broken("cache-replaced-by-empty-one")) return std::nullopt;
+    if (!has_slots || holds_cache(coming, shard) || broken("cache-replaced-by-empty-one"))
+      return std::nullopt;
+    if (!has_file) {
+      return StrandedShard{
+          fmt::format("shard '{0}' stays at {1}, which may still have its keys; give the entry for {2} a new "
+                      "name, and if "
+                      "{1} is lost, run `ringhold cluster forget {0}`",
+                      shard.name, now.text(), then.text())};
+    }
     return StrandedShard{fmt::format(
         "shard '{0}' stays at {1}, because its keys are not at {2} ({3}); start that server with the shard's "
         "backup file; or, if that is lost, give the entry a new name and run `ringhold cluster forget {0}`",
         shard.name, now.text(), then.text(), is_coming_up ? "it has not loaded them" : why_down)};
   }
   if (present == nullptr || !present->is_up) {
-    if (!has_file) return std::nullopt;
+    if (!has_slots) return std::nullopt;
     return StrandedShard{fmt::format("waiting for {} to identify itself", now.text())};
   }
   if (!is_coming_up) {
@@ -241,18 +250,18 @@ std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology
         "address",
         shard.name, now.text(), then.text(), why_down)};
   }
-  if (has_file && (!present->holds || !coming->holds))
+  if (has_slots && (!present->holds || !coming->holds))
     return StrandedShard{
         fmt::format("waiting for {} to identify itself", (present->holds ? then : now).text())};
   const std::uint64_t keys = present->holds ? present->holds->keys : 0;
   if (keys == 0 || identity_of(servers, now) == identity_of(servers, then)) return std::nullopt;
   const std::string other_way =
-      has_file ? fmt::format("or stop {}, start {} with its backup file, and save servers.json again",
+      has_file ? fmt::format("; or stop {}, start {} with its backup file, and save servers.json again",
                              now.text(), then.text())
-               : fmt::format("to give them up, stop {} and save the file again", now.text());
+               : "";
   return StrandedShard{
       fmt::format("shard '{}' is a cache, and its {} keys would be lost with its server {}; to move them "
-                  "to {}, give that entry a new name; {}",
+                  "to {}, give that entry a new name{}",
                   shard.name, keys, now.text(), then.text(), other_way),
       /*may_change=*/false};
 }

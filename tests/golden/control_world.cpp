@@ -169,7 +169,7 @@ EditResultMessage ControlWorld::decide_as(const Address& address, Server& server
       decider,
       {request.number, request.expected, request.takeover, file, request.founders, request.ask,
        /*payload=*/{}, request.caches, request.change.forgotten, EditMessage::Pace::kAsBefore,
-       request.know_databases},
+       request.know_databases, /*first_users=*/{}, request.absent_caches},
       rng_);
   const auto end = [&](EditStatus status, const std::string& message) {
     say(fmt::format("{} {}: {}", address.text(), answers ? "answers" : "answers, and is not heard",

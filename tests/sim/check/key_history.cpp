@@ -68,7 +68,6 @@ CheckResult check_key_history(const std::vector<Operation>& operations, std::vec
     if (result.verdict == Verdict::kUndecided) undecided = result;
     // Only caches have disturbances.
     // Exempt by docs/caches.md: "A crash loses only the writes since the last backup"
-    // Exempt by docs/caches.md: "A removed cache without a backup file is given up"
     if (after != nullptr) initial = after->leaves_nil ? KeyState::nil() : KeyState::unknown();
   }
   return undecided;

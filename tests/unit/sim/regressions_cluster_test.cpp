@@ -115,7 +115,7 @@ TEST_CASE("regression: SCAN with more than eight arguments scans all shards, and
         "-ERR syntax error\r\n");
 }
 
-TEST_CASE("regression: a dead authority that the file no longer lists is taken over, after a while") {
+TEST_CASE("regression: a silent authority that the file no longer lists is replaced only by CLUSTER FORGET") {
   ClusterWorld w;
   REQUIRE(w.topology()->authority == "d0");
   REQUIRE(w.topology()->version.text() == "1.1");
@@ -123,8 +123,10 @@ TEST_CASE("regression: a dead authority that the file no longer lists is taken o
   w.sim.run_for(milliseconds(500));
   w.unlist(0);
   w.save();
-  w.sim.run_for(limits::kTakeoverAfter - milliseconds(700));
-  CHECK(w.topology()->version.text() == "1.1");  // it may be back in a moment
+  w.sim.run_for(limits::kAuthorityLostAfter * 2);
+  CHECK(w.topology()->version.text() == "1.1");
+  const std::string slots = std::to_string(w.topology()->slots_of("d0"));
+  CHECK(w.ask(w.connect(Role::kAdmin), {"CLUSTER", "FORGET", "d0", slots}) == "+OK\r\n");
   CHECK(w.agrees_within(seconds(4)));
   CHECK(w.topology()->version.text() == "2.2");
   CHECK(w.topology()->authority == "d1");
@@ -136,6 +138,33 @@ TEST_CASE("regression: a dead authority that the file no longer lists is taken o
   CHECK(w.agrees_within(seconds(2)));
   CHECK(w.topology()->version.text() == "2.4");
   CHECK(w.sim.violations().empty());
+}
+
+TEST_CASE("regression: a removed cache without a backup file keeps its keys, however long it is silent") {
+  ClusterWorld w;
+  RespClient& client = w.connect();
+  for (int i = 0; i < 60; ++i) REQUIRE(w.ask(client, {"SET", std::to_string(i), "v"}) == "+OK\r\n");
+  std::size_t removed = 2;
+  bool is_paused = true;
+  SUBCASE("it is paused") {}
+  SUBCASE("it is the authority") {
+    removed = 0;
+  }
+  SUBCASE("a firewall refuses its connections") {
+    is_paused = false;
+  }
+  SimProcess& process = *w.server(removed).process;
+  if (is_paused) process.pause();
+  w.sim.fabric().refuse(process, !is_paused);
+  if (!is_paused) w.sim.fabric().cut(w.proxy(), process, 100);
+  w.sim.run_for(seconds(20));
+  w.unlist(removed);
+  w.save();
+  w.sim.run_for(seconds(120));
+  if (is_paused) process.resume();
+  w.sim.fabric().refuse(process, false);
+  CHECK(w.agrees_within(seconds(30)));
+  CHECK(w.ask(w.connect(), {"DBSIZE"}) == ":60\r\n");
 }
 
 TEST_CASE("regression: an edit that keeps a dead authority waits for it") {
