@@ -32,6 +32,8 @@ COPY LICENSE /usr/share/doc/ringhold/LICENSE
 COPY --from=build /out/bin/ /usr/local/bin/
 # The programs look for certs/server.crt and its like from here.
 WORKDIR /ringhold
+# A cache without --backup saves its keys here.
+ENV STATE_DIRECTORY=/ringhold/data
 USER ringhold
 EXPOSE 9443
 STOPSIGNAL SIGTERM

@@ -21,6 +21,6 @@ ringhold_library(rh_dataserver
   CODE cold)
 
 # Only the program knows the proxy, which it runs for --proxy.
-add_executable(ringhold-dataserver main.cpp data_server_flags.cpp)
+add_executable(ringhold-dataserver main.cpp data_server_flags.cpp default_backup.cpp)
 target_link_libraries(ringhold-dataserver PRIVATE rh_dataserver rh_proxy_flags rh_local_network rh_net rh_server_cli rh_process_probe ringhold_malloc)
 ringhold_fast_build(cold ringhold-dataserver)

@@ -111,8 +111,11 @@ void declare(CommandLine& line, DataServerFlags& flags) {
   line.duration("election-timeout", flags.election_timeout,
                 "Start an election when the leader has been silent for between this long and twice this "
                 "long; raise it for slow networks");
-  line.text("backup", flags.backup, "The file that the keys are backed up to, and restored from at the start",
+  line.text("backup", flags.backup,
+            "The file that a cache saves its keys to, and loads them from at the start (default: "
+            "cache-HOST-PORT.rh in the working directory)",
             IfEmpty::kWarn);
+  line.flag("no-backup", flags.no_backup, "Write no backup file: this cache loses its keys when it stops");
   line.text("backup-interval", flags.backup_interval,
             "The time between two backups (0: only on SAVE, BGSAVE and shutdown)");
   line.text("check-backup", flags.check_backup, "Verify this backup, print a summary and exit");
@@ -148,6 +151,7 @@ Result<void> check_combinations(const DataServerFlags& flags) {
     return Error{
         "--backup is for caches: with --data-dir, snapshots in the same format are written to DATA_DIR/raft"};
   }
+  if (flags.no_backup && !flags.backup.empty()) return Error{"--no-backup cannot be combined with --backup"};
   if (flags.is_once() && flags.data_dir.empty())
     return Error{"--bootstrap and --force-new-group need --data-dir"};
   if (flags.bootstrap && (flags.name.empty() || !flags.join.empty() || !flags.force_new_group.empty()))

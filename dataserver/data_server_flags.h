@@ -34,6 +34,7 @@ struct DataServerFlags : ServerFlags {
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
   std::string backup;
+  bool no_backup = false;
   std::string backup_interval = "300s";
   std::string check_backup;
 

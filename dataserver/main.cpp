@@ -30,6 +30,7 @@
 #include "common/tls/certificate_reloader.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/data_server_flags.h"
+#include "dataserver/default_backup.h"
 #include "dataserver/server.h"
 #include "proxy/proxy.h"
 #include "proxy/proxy_flags.h"
@@ -215,7 +216,7 @@ Result<void> complete_proxy(Flags& flags) {
 Result<void> check_use(const CommandLine& line, const Flags& flags) {
   constexpr std::string_view kOfAllShards =
       "name value-bytes-max max-memory memory-shared-by script-memory tenant-script-time-limit machine zone "
-      "eviction data-dir backup";
+      "eviction data-dir backup no-backup";
   constexpr std::string_view kOfDurableShards =
       "leader-zones archive-log-max keep-flushed join reads election-timeout";
   const bool serves = flags.check_backup.empty();
@@ -234,8 +235,8 @@ Result<void> check_use(const CommandLine& line, const Flags& flags) {
       {kOfDurableShards, is_durable, "without --data-dir: this server is a cache"},
       {"backup", has_backup || is_durable, "when it is empty: name a file, or leave the option out",
        IfUnused::kRefuse},
-      {"backup-interval", !is_durable, "with --data-dir: every write is in the log"},
-      {"backup-interval", has_backup, "without --backup: this cache loses its keys when it stops"},
+      {"backup-interval no-backup", !is_durable, "with --data-dir: every write is in the log"},
+      {"backup-interval", !flags.no_backup, "with --no-backup: this cache loses its keys when it stops"},
       {"value-bytes-max", !is_durable || flags.value_bytes_max <= limits::replica_command_bytes_max,
        "above 16mb, which is the limit with --data-dir"},
       {"proxy", !flags.is_once(), without_proxy},
@@ -276,6 +277,11 @@ int run(int argc, char** argv) {
   if (const auto good = complete_proxy(flags); !good) return line.usage_error(good.error().message);
   if (const auto good = check_name(flags); !good) return line.usage_error(good.error().message);
   if (const auto good = check_use(line, flags); !good) return line.usage_error(good.error().message);
+  if (flags.data_dir.empty() && flags.backup.empty() && !flags.no_backup) {
+    Result<std::string> file = default_backup_file(flags);
+    if (!file) return line.usage_error(file.error().message);
+    flags.backup = std::move(*file);
+  }
   const auto served = serve(flags);
   if (served) return 0;
   line.complain(served.error().message);

@@ -45,12 +45,14 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown) {
     if (worker_.options().shut_down) return shut_down(args, worker_.options().shut_down);
-    return shut_down(args,
-                     [&host = worker_.host()](const ShutdownOptions& options, const ShutdownDone& done) {
-                       if (options.abort) return done(Error{kNoShutdownToAbort});
-                       done({});
-                       host.post_shutdown_request();
-                     });
+    return shut_down(args, [&host = worker_.host()](const ShutdownOptions& options,
+                                                    const ShutdownDone& done) {
+      if (options.abort) return done(Error{kNoShutdownToAbort});
+      if (options.save && !options.force)
+        return done(shutdown_refused("a proxy has no keys to save: send SHUTDOWN SAVE to the data servers"));
+      done({});
+      host.post_shutdown_request();
+    });
   }
   if (changes_users(row))
     return worker_.host().post_users_change(worker_, UsersCommand::of(row, args, client(), worker_.users()),

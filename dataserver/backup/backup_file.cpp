@@ -11,6 +11,7 @@
 #include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/wire/codec.h"
+#include "dataserver/backup/backup_mark.h"
 
 namespace ringhold {
 
@@ -105,6 +106,9 @@ Result<ChunkReader> ChunkReader::open(std::unique_ptr<ReadableFile> file) {
     return Error{fmt::format("it has format version {}, but this release reads only versions {} to {}",
                              version, kBackupVersionMin, kBackupVersion)};
   }
+  if (!is_backup_mark(load_fixed<std::uint32_t>(*header, kBackupMarkOffset)))
+    return Error{fmt::format("it is damaged at byte {}: its mark is invalid", kBackupMarkOffset)};
+  header->replace(kBackupMarkOffset, sizeof(BackupMark), sizeof(BackupMark), '\0');
   reader.version_ = version;
   reader.checksum_ = checksum(*header);
   return reader;

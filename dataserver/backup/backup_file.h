@@ -1,6 +1,6 @@
 // The outer format of a backup file: a file header, chunks, and a footer, each verified before it is decoded.
 //
-//   "RINGHOLD" | u32 version | u32 0              the file header, 16 bytes; versions 1 to 6 are read
+//   "RINGHOLD" | u32 version | u32 mark           the file header, 16 bytes; see backup_mark.h
 //   u32 length | u8 kind | u64 checksum | body    a chunk: `length` bytes of body
 //
 // All numbers are little-endian. From version 3 on, bodies are compressed where that helps: their kind has
@@ -9,7 +9,7 @@
 //   u32 length before | a block of LZ4
 //
 // A checksum is XXH3-64 over length, kind and body, seeded with the checksum before it (the first: XXH3-64 of
-// the file header). So flipped bits and missing, duplicated or misplaced chunks are detected, with their
+// the file header with the mark 0). So flipped bits and missing, duplicated or misplaced chunks are detected, with their
 // offset. The last chunk is the footer: a file without it was cut off.
 //
 // A file is written in the oldest version that can express its content: 4 if there are keys in whole

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/byte_buffer.h"
 #include "common/base/log.h"
-#include "common/base/text.h"
+#include "common/wire/codec.h"
 
 namespace ringhold {
 
@@ -26,31 +26,19 @@ constexpr std::size_t kJournalBackupsMax = 16;
 
 Journal::Journal(const World& world, const std::string& backup_file)
     : world_(world),
-      segment_path_prefix_(world.disk.follow_links(backup_file) + kJournalSuffix),
+      backup_file_(world.disk.follow_links(backup_file)),
+      directory_(directory_of_backup(backup_file_)),
       write_timer_(world.scheduler.make_timer([this] {
         fail(Error{fmt::format("the disk has not written {} within {} s", batches_.front().path,
                                kJournalWriteTimeout.count())});
-      })) {
-  const std::size_t slash = segment_path_prefix_.rfind('/');
-  directory_ =
-      slash == std::string::npos ? "." : segment_path_prefix_.substr(0, std::max<std::size_t>(slash, 1));
-}
+      })) {}
 
 Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& take) {
   backups_ = {backup == nullptr ? BackupId{} : id_of_backup(*backup)};
   // A missing directory is not an error here. It is reported when the first backup fails.
-  const Result<PathInfo> directory = world_.disk.inspect_path(directory_);
-  if (!directory || directory->kind != PathInfo::Kind::kDirectory) return {};
-  const Result<std::vector<std::string>> names = world_.disk.list_directory(directory_);
-  if (!names) return names.error();
-  const std::string stem = segment_path_prefix_.substr(segment_path_prefix_.rfind('/') + 1);
-  std::map<std::uint64_t, std::string> paths;
-  for (const std::string& name : *names) {
-    if (!name.starts_with(stem)) continue;
-    if (const auto number = parse_int64(name.substr(stem.size())); number && *number > 0)
-      paths[static_cast<std::uint64_t>(*number)] = segment_path_prefix_ + name.substr(stem.size());
-  }
-  for (const auto& [number, path] : paths) {
+  const Result<JournalSegments> paths = find_journal_segments(world_.disk, backup_file_);
+  if (!paths) return paths.error();
+  for (const auto& [number, path] : *paths) {
     next_segment_number_ = number + 1;
     const Result<std::optional<Segment>> read = read_segment(path, take);
     if (!read) return read.error();
@@ -99,7 +87,7 @@ std::uint64_t Journal::bytes() const {
 void Journal::append(std::string_view record) {
   if (drops_records_) return;
   if (!std::exchange(has_new_segment_, true)) {
-    segments_.push_back({segment_path_prefix_ + std::to_string(next_segment_number_++)});
+    segments_.push_back({backup_file_ + kJournalSuffix + std::to_string(next_segment_number_++)});
     batches_.push_back({segments_.back().path, encode_journal_head(backups_)});
     if (batches_.size() == 1) world_.scheduler.defer(write_guard_.wrap([this] { begin_next_write(); }));
   } else if (batches_.empty()) {
@@ -110,6 +98,16 @@ void Journal::append(std::string_view record) {
   }
   batches_.back().records.emplace_back(record);
   segments_.back().bytes += record.size();
+}
+
+void Journal::mark_backup_file(BackupMark mark, std::string instead) {
+  if (drops_records_) return;
+  batches_.back().mark = mark;
+  batches_.back().instead_of_mark = std::move(instead);
+}
+
+std::vector<BackupId> Journal::unplaced_backups() const {
+  return {backups_.begin() + (backups_.front() == BackupId{} ? 0 : 1), backups_.end()};
 }
 
 void Journal::when_synced(Done done) {
@@ -142,16 +140,46 @@ void Journal::begin_next_write() {
 
 void Journal::write_batch() {
   Batch& batch = batches_.front();
-  if (batch.head) batch.records.insert(batch.records.begin(), *batch.head);
+  if (batch.head && offset_ == 0) batch.records.insert(batch.records.begin(), *batch.head);
   std::string frame = encode_journal_frame(offset_, std::exchange(batch.records, {}));
   offset_ += frame.size();
-  const auto sync_name = [this] {
-    batches_.front().head ? world_.disk.sync_directory(directory_, on_success([this] { on_batch_synced(); }))
-                          : on_batch_synced();
-  };
-  file_->append(std::move(frame), on_success([this, sync_name] {
-                  broken("journal-not-synced") ? on_batch_synced() : file_->sync(on_success(sync_name));
+  file_->append(std::move(frame), on_success([this] {
+                  broken("journal-not-synced") ? on_batch_synced()
+                                               : file_->sync(on_success([this] { write_mark(); }));
                 }));
+}
+
+// The mark follows its record, so the file never names a record that a crash has torn.
+void Journal::write_mark() {
+  if (batches_.front().mark == 0 || !world_.disk.file_exists(backup_file_)) return sync_names();
+  const DiskDone on_written = write_guard_.wrap([this](const Result<void>& outcome) {
+    marked_file_.reset();
+    outcome ? sync_names() : on_mark_failed(outcome.error());
+  });
+  world_.disk.open_for_update(
+      backup_file_, write_guard_.wrap([this, on_written](Result<std::unique_ptr<WritableFile>> file) {
+        if (!file) return on_mark_failed(file.error());
+        marked_file_ = std::move(*file);
+        ByteBuffer bytes;
+        WireWriter(bytes).u32(batches_.front().mark);
+        marked_file_->write_synced(kBackupMarkOffset, SharedBytes(std::string(bytes.view())), on_written);
+      }));
+}
+
+void Journal::on_mark_failed(const Error& why) {
+  log::warn("{}; a flush will also apply to a copy that is put in its place before the next backup",
+            why.message);
+  Batch& batch = batches_.front();
+  batch.mark = 0;
+  batch.records = {std::move(batch.instead_of_mark)};
+  write_batch();
+}
+
+// A new segment needs a durable name. So does a new backup, if the mark has reached it in the middle of its
+// rename.
+void Journal::sync_names() {
+  if (!batches_.front().head && batches_.front().mark == 0) return on_batch_synced();
+  world_.disk.sync_directory(directory_, on_success([this] { on_batch_synced(); }));
 }
 
 void Journal::on_batch_synced() {
@@ -173,6 +201,7 @@ void Journal::fail(const Error& why) {
   write_guard_ = Guard();
   write_timer_->stop();
   file_.reset();
+  marked_file_.reset();
   for (const Batch& batch : std::exchange(batches_, {})) {
     for (const Done& done : batch.waiting) done(why);
   }

@@ -41,6 +41,12 @@ class Journal {
   Result<void> read_again(const TakeJournalRecord& take);
 
   void append(std::string_view record);
+  // Writes `mark` into the backup file once the records so far are on disk. when_synced() waits for that, too.
+  // If the file cannot be changed, the record `instead` is written. Precondition: append() has just been called.
+  void mark_backup_file(BackupMark mark, std::string instead);
+  // Returns the backups that mark_backup_file() may not reach, because they are not in place yet. If there is
+  // no backup file, the result includes the default id.
+  std::vector<BackupId> unplaced_backups() const;
   // Calls `done` in a later callback, when all records so far are on disk or the journal has failed.
   using Done = std::function<void(const Result<void>&)>;
   void when_synced(Done done);
@@ -75,12 +81,18 @@ class Journal {
     std::vector<std::string> records = {};
     // The callbacks that wait until the records are on disk.
     std::vector<Done> waiting = {};
+    // The arguments of the last mark_backup_file(). The mark is 0 if there was no such call.
+    BackupMark mark = 0;
+    std::string instead_of_mark = {};
   };
 
   // Returns nullopt if the segment does not continue the backup.
   Result<std::optional<Segment>> read_segment(const std::string& path, const TakeJournalRecord& take);
   void begin_next_write();
   void write_batch();
+  void write_mark();
+  void on_mark_failed(const Error& why);
+  void sync_names();
   void on_batch_synced();
   // Reports the error to all waiting callbacks, and drops further records until the next backup begins.
   void fail(const Error& why);
@@ -89,7 +101,7 @@ class Journal {
   DiskDone on_success(std::function<void()> next);
 
   World world_;
-  std::string segment_path_prefix_;  // The path of a segment without its number.
+  std::string backup_file_;  // After following links.
   std::string directory_;
   // The backup that is in the backup file, followed by all backups that began after it.
   std::vector<BackupId> backups_;
@@ -101,6 +113,8 @@ class Journal {
   std::deque<Batch> batches_;
   std::unique_ptr<WritableFile> file_;
   std::uint64_t offset_ = 0;  // The write position in `file_`.
+  // The backup file, while its mark is being written.
+  std::unique_ptr<WritableFile> marked_file_;
   // True if a restart would find a backup or a segment.
   bool has_files_ = false;
   std::size_t pending_removals_ = 0;  // The number of removals in progress.

@@ -9,6 +9,7 @@
 
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
+#include "common/base/text.h"
 #include "common/wire/codec.h"
 
 namespace ringhold {
@@ -87,6 +88,37 @@ Result<bool> journal_head_names(std::string_view head, const BackupId& backup) {
 }
 
 }  // namespace
+
+Result<BackupMark> read_backup_mark(Disk& disk, const std::string& path) {
+  constexpr std::size_t kBytes = kBackupMarkOffset + sizeof(BackupMark);
+  const Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
+  const Result<std::string> bytes = file ? read_journal_bytes(**file, kBytes) : file.error();
+  if (!bytes) return bytes.error();
+  if (bytes->size() < kBytes) return Error{fmt::format("the backup {} is incomplete", path)};
+  return load_fixed<BackupMark>(*bytes, kBackupMarkOffset);
+}
+
+std::string directory_of_backup(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == std::string::npos ? "." : path.substr(0, std::max<std::size_t>(slash, 1));
+}
+
+Result<JournalSegments> find_journal_segments(Disk& disk, const std::string& backup_file) {
+  const std::string prefix = disk.follow_links(backup_file) + kJournalSuffix;
+  const std::string directory = directory_of_backup(prefix);
+  JournalSegments paths;
+  const Result<PathInfo> found = disk.inspect_path(directory);
+  if (!found || found->kind != PathInfo::Kind::kDirectory) return paths;
+  const Result<std::vector<std::string>> names = disk.list_directory(directory);
+  if (!names) return names.error();
+  const std::string stem = prefix.substr(prefix.rfind('/') + 1);
+  for (const std::string& name : *names) {
+    if (!name.starts_with(stem)) continue;
+    if (const auto number = parse_int64(name.substr(stem.size())); number && *number > 0)
+      paths[static_cast<std::uint64_t>(*number)] = prefix + name.substr(stem.size());
+  }
+  return paths;
+}
 
 std::string encode_journal_head(const std::vector<BackupId>& backups) {
   ByteBuffer head;

@@ -4,12 +4,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/base/result.h"
 #include "common/reactor/disk.h"
+#include "dataserver/backup/backup_mark.h"
 #include "dataserver/backup/backup_records.h"
 
 namespace ringhold {
@@ -27,6 +29,16 @@ struct BackupId {
 inline BackupId id_of_backup(const BackupHeader& header) {
   return {header.hash_seed, header.created_ms};
 }
+
+// Returns the mark of the backup file at `path`.
+Result<BackupMark> read_backup_mark(Disk& disk, const std::string& path);
+
+// Returns the directory that contains the file at `path`.
+std::string directory_of_backup(const std::string& path);
+// The paths of segments, by their numbers.
+using JournalSegments = std::map<std::uint64_t, std::string>;
+// Returns the segments beside `backup_file`, whichever backups they continue. A missing directory has none.
+Result<JournalSegments> find_journal_segments(Disk& disk, const std::string& backup_file);
 
 // Encodes the first record of a segment, which names the backups that the segment continues.
 std::string encode_journal_head(const std::vector<BackupId>& backups);

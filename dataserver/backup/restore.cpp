@@ -71,7 +71,7 @@ Error does_not_fit(const std::string& path, EvictionPolicy policy, std::uint64_t
   const std::uint64_t megabytes = (bytes + bytes / 8) / limits::kMiB + 1;
   return Error{fmt::format(
       "the backup {} does not fit: the keys that may not be evicted under {} need --max-memory {}mb; "
-      "raise that, change --eviction, or move the file away to start empty",
+      "raise that, change --eviction, or move the file and the previous backup away to start empty",
       path, name_of(policy), megabytes)};
 }
 
@@ -130,10 +130,11 @@ std::string advice_on_backup(Disk& disk, const std::string& path, const BackupPr
   const bool is_there = disk.file_exists(previous);
   if (is_there && read_into(disk, previous, Restorer(), progress, /*with_advice=*/false))
     return fmt::format(
-        "to go on, replace it by the previous backup, {}, which is intact, or move it away to start empty",
+        "to go on, replace it by the previous backup, {}, which is intact, or move both away to start empty",
         previous);
-  return fmt::format("{}: to go on, replace it by an intact copy, or move it away to start empty",
-                     is_there ? previous + " is damaged too" : "there is no previous backup");
+  return fmt::format("{}: to go on, replace it by an intact copy, or move {} away to start empty",
+                     is_there ? previous + " is damaged too" : "there is no previous backup",
+                     is_there ? "both" : "it");
 }
 
 std::string describe_backup(const std::string& path, const BackupSummary& summary) {

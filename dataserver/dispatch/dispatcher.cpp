@@ -43,6 +43,11 @@ bool has_command(const Call& call, std::initializer_list<CommandId> ids) {
   return is_found;
 }
 
+// Returns true if the command may close or open a cache for an export, or record that the export has finished.
+bool may_change_export(const CommandRow& row) {
+  return row.id == CommandId::kLoadBegin || row.id == CommandId::kLoadEnd || row.id == CommandId::kLoadFinish;
+}
+
 }  // namespace
 
 Result<void> Dispatcher::find_keys(Call& call) {
@@ -68,11 +73,13 @@ std::string_view Dispatcher::encode(const Call& call) {
   return encoded_arguments_.view();
 }
 
-// On a cache with a journal, a flush runs like a script, because its reply has to wait for the journal.
+// On a cache with a journal, a flush runs like a script, because its reply has to wait for the journal. So
+// do the commands of an export.
 Verdict Dispatcher::admit_possible_flush(const Call& call, const AdmissionFacts& facts) {
   Verdict verdict = ringhold::admit(call, facts);
-  if (has_command(call, {CommandId::kFlushall, CommandId::kFlushdb, CommandId::kFunctionFlush}) &&
-      verdict.action == Action::kRun)
+  if (verdict.action == Action::kRun &&
+      (may_change_export(*call.row) ||
+       has_command(call, {CommandId::kFlushall, CommandId::kFlushdb, CommandId::kFunctionFlush})))
     verdict.action = Action::kRunScript;
   return verdict;
 }
@@ -187,7 +194,14 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
     if (journal_ != nullptr && has_command(own, {CommandId::kFunctionFlush}))
       journal_->record_function_flush();
   };
-  const auto answer = [this, job, done, flushes = journal_ != nullptr ? journal_->flushes() : 0] {
+  const bool is_for_export = journal_ != nullptr && may_change_export(*call.row);
+  const auto answer = [this, job, done, is_for_export,
+                       flushes = journal_ != nullptr ? journal_->flushes() : 0] {
+    if (is_for_export) {
+      journal_->record_exports();
+      // A failed disk must not prevent the export that rescues the keys. The export notices a restart by itself.
+      return journal_->when_synced([job, done](const Result<void>& /*outcome*/) { done(job->reply.view()); });
+    }
     if (journal_ == nullptr || journal_->flushes() == flushes || broken("flush-answered-early"))
       return done(job->reply.view());
     journal_->when_synced([this, job, done](const Result<void>& outcome) {

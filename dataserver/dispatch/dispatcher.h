@@ -63,7 +63,8 @@ class Dispatcher {
     if (origin.tracking != 0) on_tracked(call, origin);
     if (on_monitored) on_monitored(call, origin);
     AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
-    if (journal_ != nullptr && (call.row->routing == Routing::kScatter || is_transaction(*call.row)))
+    if (journal_ != nullptr && (call.row->routing == Routing::kScatter ||
+                                call.row->routing == Routing::kShard || is_transaction(*call.row)))
         [[unlikely]]
       return admit_possible_flush(call, facts);
     if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
@@ -109,7 +110,7 @@ class Dispatcher {
   void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
  private:
-  // Like admit(), for a command that may flush a cache. The reply to a flush has to wait for the journal.
+  // Like admit(), for a command that may flush a cache or change its jobs. Its reply then has to wait for the journal.
   static Verdict admit_possible_flush(const Call& call, const AdmissionFacts& facts);
   // Like admit(), for a command that has to go through the log.
   Verdict admit_to_log(Call& call, AdmissionFacts facts);

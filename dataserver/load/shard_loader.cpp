@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/command/lookup_error.h"
 #include "common/command/scatter_traits.h"
+#include "dataserver/load/export_jobs.h"
 #include "dataserver/load/load_queries.h"
 #include "dataserver/load/step_runner.h"
 
@@ -20,6 +21,10 @@ namespace {
 constexpr const char* kMalformedLoad = "ERR the arguments of LOAD are malformed";
 
 constexpr const char* kTenantDropped = "a tenant that it loads was dropped: give the job up with --abort";
+
+constexpr std::string_view kClosedByExport =
+    "LOADING an export has closed the cluster: switch to the exported keys, or open it with `ringhold export "
+    "--abort`";
 
 std::string displaced() {
   return fmt::format("{} the job has ended, or another process has taken it over", kLoadDisplaced);
@@ -208,7 +213,10 @@ std::string_view ShardLoader::refusal(const CommandRow& row, Database database) 
 
 std::string_view ShardLoader::refusal_by_job(const LoadJob& job, const CommandRow& row,
                                              Database database) const {
-  if (changes_functions(row)) return job.spec.has_functions ? kLoadInProgress : std::string_view();
+  // A replica keeps the replies to commands in its log, so an older log must replay with the older text.
+  const std::string_view closed =
+      is_export(job.spec) && store_.level() >= kLevelOfCompleteExports ? kClosedByExport : kLoadInProgress;
+  if (changes_functions(row)) return job.spec.has_functions ? closed : std::string_view();
   const bool is_about_keys =
       row.routing != Routing::kScatter || (row.group != CommandGroup::kScripting && !row.has(kAdminFlag));
   if (!job.closes() || !is_about_keys) return {};
@@ -218,10 +226,10 @@ std::string_view ShardLoader::refusal_by_job(const LoadJob& job, const CommandRo
         database.is_for_tenants()
             ? !loaded.meets(store_.tenants().databases_of_flushall(database))
             : (loaded.any() || job.error == kTenantDropped) && !loaded.meets(DatabaseSet::shared());
-    return is_apart ? std::string_view() : kLoadInProgress;
+    return is_apart ? std::string_view() : closed;
   }
   if (!job.spec.databases.has(database)) return {};
-  if (job.phase != LoadPhase::kReadable) return kLoadInProgress;
+  if (job.phase != LoadPhase::kReadable) return closed;
   return row.is_read_only() || row.id == CommandId::kWatch ? std::string_view() : kImportFollows;
 }
 

@@ -132,7 +132,8 @@ void AdminCommands::execute_backup(const Request& request) {
   ReplyStream& replies = request.replies;
   ShardBackups* backups = shard_.backups();
   if (backups == nullptr)
-    return replies.error("ERR this server makes no backups: start it with --backup FILE");
+    return replies.error(
+        "ERR this server makes no backups: start it without --no-backup, or with --backup FILE");
   if (id == CommandId::kLastsave) return replies.write().integer(backups->state().last_success_s);
   if (id == CommandId::kSave) {
     // Pause the client, so that its later writes do not get into the file.

@@ -14,6 +14,9 @@ void ShutdownCommand::execute(const ShutdownOptions& options, const ShutdownDone
     return done({});
   }
   if (!options.nosave && shard_.work().is_long()) return done(Error{std::string(kBusy)});
+  if (options.save && !options.force && shard_.backups() == nullptr)
+    return done(
+        shutdown_refused("this server has no file to save to; SHUTDOWN NOSAVE stops it without saving"));
   waiting_commands_.push_back(done);
   is_forced_ = is_forced_ || options.force;
   if (options.nosave && backups_ != nullptr) backups_->journal().discard_flushes();

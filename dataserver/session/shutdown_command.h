@@ -16,7 +16,7 @@ namespace ringhold {
 
 class ShutdownCommand {
  public:
-  // `file` is null unless the shard is a cache with --backup.
+  // `file` is null unless the shard is a cache with a backup file.
   ShutdownCommand(LocalShard& shard, CacheBackups* file, std::function<void()> stop)
       : shard_(shard), backups_(file), stop_(std::move(stop)) {}
 

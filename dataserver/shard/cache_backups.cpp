@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/load/export_jobs.h"
 #include "dataserver/shard/limits.h"
 #include "dataserver/store/keyspace/time_step.h"
 
@@ -38,6 +39,11 @@ std::optional<UnixMs> age_of_backup(const BackupHeader& header, UnixMs now) {
   return now - static_cast<UnixMs>(header.created_ms);
 }
 
+// The job of an export stays open after the export has finished.
+bool is_job_at_work(const LoadJob& job) {
+  return job.is_open() && !(is_export(job.spec) && job.finish.number != 0);
+}
+
 constexpr const char* kStopsWithoutSaving = "the server is stopping without a save";
 
 }  // namespace
@@ -49,6 +55,15 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
     Result<BackupHeader> read = read_file();
     if (!read) return read.error();
     backup = std::move(*read);
+  } else if (const std::string previous =
+                 world_.disk.follow_links(options_.backup_file) + kPreviousBackupSuffix;
+             world_.disk.file_exists(previous)) {
+    // An empty cache would serve its keys as missing, and its second backup would replace their last copy.
+    return Error{
+        fmt::format("the backup {0} is missing, but the one before it is there: put {0} back, or rename {1} "
+                    "to {0}; to start "
+                    "empty, move {1} away",
+                    options_.backup_file, previous)};
   } else {
     log::info("{} does not exist yet: starting empty", options_.backup_file);
   }
@@ -79,7 +94,10 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
 Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
   Store& store = shard_.store();
   const std::uint64_t keys = store.size();
-  Result<void> replayed = journal_.replay(backup, [this, &store] {
+  const Result<BackupMark> mark = backup != nullptr ? read_backup_mark(world_.disk, options_.backup_file)
+                                                    : Result<BackupMark>(BackupMark{});
+  if (!mark) return mark.error();
+  Result<void> replayed = journal_.replay(backup, *mark, [this, &store] {
     while (shard_.memory().needs_eviction() && shard_.evict()) {
     }
     while (store.free_slice(limits::free_slice_entries)) {
@@ -196,7 +214,9 @@ void CacheBackups::begin() {
 bool CacheBackups::is_due_early() const {
   const std::uint64_t journal_bytes_max = 2 * shard_.store().live_bytes() + limits::kJournalSlackBytes;
   if (!journal_.failure().empty() || journal_.bytes() > journal_bytes_max) return true;
-  if (options_.backup_interval.count() <= 0 || shard_.state().loader().restricts()) return false;
+  const LoadJobs& jobs = shard_.state().loader().jobs();
+  if (options_.backup_interval.count() <= 0 || std::any_of(jobs.begin(), jobs.end(), is_job_at_work))
+    return false;
   const bool has_file = was_file_read_ || job_->figures().done > 0;
   const bool has_loaded_keys = shard_.state().load_commands() != saved_load_commands_;
   if (!journal_.has_arrived_keys() && !has_loaded_keys && (has_file || journal_.bytes() == 0)) return false;

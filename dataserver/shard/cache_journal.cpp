@@ -1,41 +1,33 @@
 #include "dataserver/shard/cache_journal.h"
 
-#include <memory>
 #include <string>
 #include <utility>
 
 #include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/byte_buffer.h"
+#include "common/base/checksum.h"
+#include "common/base/log.h"
 #include "common/wire/codec.h"
+#include "dataserver/load/export_jobs.h"
+#include "dataserver/replica/journal_replay.h"
 
 namespace ringhold {
 
 namespace {
 
-// These values are written to disk, so do not renumber them.
-enum class JournalRecord : std::uint8_t {
-  kTopology = 1,
-  kDecision = 2,
-  kArrival = 3,
-  kFlush = 4,
-  kDiscard = 5,
-  kFunctions = 6
-};
-
 template <typename WriteFields>
-void append_record(Journal& journal, JournalRecord kind, const WriteFields& write_fields) {
+std::string encode_journal_record(JournalRecord kind, const WriteFields& write_fields) {
   ByteBuffer record;
   WireWriter out(record);
   out.u8(static_cast<std::uint8_t>(kind));
   write_fields(out);
-  journal.append(record.view());
+  return std::string(record.view());
 }
 
-// Returns null if the bytes are malformed.
-TopologyPtr read_recorded_topology(WireReader& in) {
-  Result<Topology> topology = decode_topology(in.bytes());
-  return topology ? std::make_shared<const Topology>(std::move(*topology)) : nullptr;
+template <typename WriteFields>
+void append_record(Journal& journal, JournalRecord kind, const WriteFields& write_fields) {
+  journal.append(encode_journal_record(kind, write_fields));
 }
 
 }  // namespace
@@ -47,67 +39,39 @@ CacheJournal::~CacheJournal() {
 
 // --- replay at startup ---
 
-Result<void> CacheJournal::replay(const BackupHeader* backup, const std::function<void()>& make_room) {
-  Replay replay;
-  Result<void> read = journal_.open(backup, [&replay](std::string_view record) {
-    if (WireReader in(record); in.u8() == static_cast<std::uint8_t>(JournalRecord::kDiscard))
-      replay.discarded_processes.insert(in.u64());
-    return true;
-  });
+Result<void> CacheJournal::replay(const BackupHeader* backup, BackupMark mark,
+                                  const std::function<void()>& make_room) {
+  mark_at_start_ = mark;
+  JournalReplay replay(state_, {backup != nullptr ? id_of_backup(*backup) : BackupId{}, mark,
+                                identity_.topology(), identity_.shard()});
+  Result<void> read =
+      journal_.open(backup, [&replay](std::string_view record) { return replay.survey(record); });
   if (!read) return read;
   read = journal_.read_again([&](std::string_view record) {
-    const bool is_valid = apply(record, replay);
+    const bool is_valid = replay.apply(record);
     make_room();
     return is_valid;
   });
   if (!read) return read;
+  if (replay.ignored_flushes() > 0) {
+    log::info("the backup file is from before {} of the flushes in its journal, so those are not applied",
+              replay.ignored_flushes());
+  }
+  identity_.restore(replay.topology(), replay.shard());
+  has_arrived_keys_ = replay.has_arrivals();
   had_files_at_start_ = journal_.has_files();
-  if (replay.decided_topology != nullptr && broken("replay-unrecorded"))
-    identity_.apply(std::exchange(replay.decided_topology, nullptr), identity_.shard());
+  recorded_exports_ = encode_export_jobs(state_.loader());
+  TopologyPtr decided = replay.decided_topology();
+  if (decided != nullptr && broken("replay-unrecorded"))
+    identity_.apply(std::exchange(decided, nullptr), identity_.shard());
   identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
     record_topology(topology, shard);
   };
   state_.store().set_flush_witness(this);
   // Other servers may have acted on the decided topology, so apply it. This also records it as applied, which
   // matters because the replay of later arrivals depends on it.
-  if (replay.decided_topology != nullptr) identity_.apply(replay.decided_topology, identity_.shard());
+  if (decided != nullptr) identity_.apply(decided, identity_.shard());
   return {};
-}
-
-bool CacheJournal::apply(std::string_view record, Replay& replay) {
-  TopologyPtr& decided_topology = replay.decided_topology;
-  WireReader in(record);
-  switch (static_cast<JournalRecord>(in.u8())) {
-    case JournalRecord::kTopology: {
-      const Id128 shard = in.id();
-      const TopologyPtr topology = read_recorded_topology(in);
-      if (topology == nullptr) return false;
-      identity_.apply(topology, shard);
-      if (decided_topology != nullptr && topology->version >= decided_topology->version)
-        decided_topology = nullptr;
-      return in.done();
-    }
-    case JournalRecord::kDecision:
-      decided_topology = read_recorded_topology(in);
-      return decided_topology != nullptr && in.done();
-    case JournalRecord::kArrival:
-      state_.apply_move(in.bytes());
-      has_arrived_keys_ = true;
-      return in.done();
-    case JournalRecord::kFlush:
-      if (replay.discarded_processes.contains(in.u64())) return true;
-      for_each_unit(read_slots(in), [&store = state_.store()](std::uint32_t unit) {
-        for_each_slot_of(unit, [&store](Slot slot) {
-          if (store.slot_size(slot) > 0) store.drop_slot(slot);
-        });
-      });
-      return in.done();
-    case JournalRecord::kFunctions:
-      return replay.discarded_processes.contains(in.u64()) || (state_.functions().read(in) && in.done());
-    case JournalRecord::kDiscard:
-      return true;
-  }
-  return false;
 }
 
 // --- recording ---
@@ -142,6 +106,28 @@ void CacheJournal::record_arrival(std::string_view payload) {
   state_.store().note_change();
 }
 
+void CacheJournal::record_exports() {
+  std::string exports = encode_export_jobs(state_.loader());
+  if (exports == recorded_exports_) return;
+  recorded_exports_ = std::move(exports);
+  append_record(journal_, JournalRecord::kExports, [this](WireWriter& out) { out.bytes(recorded_exports_); });
+}
+
+void CacheJournal::record_mark() {
+  const BackupMark mark = make_backup_mark(checksum(std::to_string(flush_count_), process_id()));
+  append_record(journal_, JournalRecord::kMark, [&](WireWriter& out) {
+    out.u32(mark);
+    out.u64(process_id());
+    out.u32(mark_at_start_);
+    for (const BackupId& backup : journal_.unplaced_backups()) {
+      out.u64(backup.hash_seed);
+      out.u64(backup.created_ms);
+    }
+  });
+  journal_.mark_backup_file(
+      mark, encode_journal_record(JournalRecord::kUnmarked, [mark](WireWriter& out) { out.u32(mark); }));
+}
+
 void CacheJournal::before_flush(DatabaseSet databases) {
   if (broken("flush-not-journaled")) return;
   ++flush_count_;
@@ -149,6 +135,7 @@ void CacheJournal::before_flush(DatabaseSet databases) {
   if (part.spared != nullptr) units &= ~*part.spared;
   if ((units & ~flushed_units_).none()) return;
   flushed_units_ |= units;
+  record_mark();
   append_record(journal_, JournalRecord::kFlush, [&](WireWriter& out) {
     out.u64(process_id());
     write_slots(out, units);
@@ -157,6 +144,7 @@ void CacheJournal::before_flush(DatabaseSet databases) {
 
 void CacheJournal::record_function_flush() {
   ++flush_count_;
+  record_mark();
   append_record(journal_, JournalRecord::kFunctions, [this](WireWriter& out) {
     out.u64(process_id());
     state_.functions().write(out);

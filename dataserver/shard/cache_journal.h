@@ -1,12 +1,11 @@
 // CacheJournal records the changes that a cache with a backup file must not lose in a crash: keys that arrive
-// from other shards, flushes, and topologies. Other writes are saved only by the next backup.
+// from other shards, flushes, topologies, and the jobs of exports. Other writes are saved only by the next backup.
 //
 // CacheBackups owns the only instance. The records are listed in dataserver/backup/README.md.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -25,8 +24,8 @@ class CacheJournal final : private FlushWitness {
   CacheJournal& operator=(const CacheJournal&) = delete;
 
   // Applies the records that follow the backup, and then starts recording. `backup` is null if there is no
-  // backup. `make_room` is called whenever keys may have been added.
-  Result<void> replay(const BackupHeader* backup, const std::function<void()>& make_room);
+  // backup, and `mark` is the mark of its file. `make_room` is called whenever keys may have been added.
+  Result<void> replay(const BackupHeader* backup, BackupMark mark, const std::function<void()>& make_room);
 
   // Records a step of an incoming slot migration after the step has been applied to the shard's state.
   void record_arrival(std::string_view payload);
@@ -43,6 +42,8 @@ class CacheJournal final : private FlushWitness {
   }
   // Records the function libraries that remain after a FUNCTION FLUSH.
   void record_function_flush();
+  // Records the jobs by which exports have closed this cache, if they have changed.
+  void record_exports();
   // Makes the next start ignore the flushes of this process. Used by SHUTDOWN NOSAVE, which discards unsaved
   // writes.
   void discard_flushes();
@@ -62,15 +63,8 @@ class CacheJournal final : private FlushWitness {
  private:
   void before_flush(DatabaseSet databases) override;
   void record_topology(const Topology& topology, const Id128& shard);
-  // The state that is needed only while the journal is replayed at startup.
-  struct Replay {
-    // The ids of earlier server processes that ended with SHUTDOWN NOSAVE. Their flushes are ignored.
-    std::set<std::uint64_t> discarded_processes;
-    // A topology that was decided, but has not been applied yet.
-    TopologyPtr decided_topology;
-  };
-  // Applies one record. Returns false if the record is malformed.
-  bool apply(std::string_view record, Replay& replay);
+  // Precedes the record of a flush, and ties that flush to the backup file that is in place now.
+  void record_mark();
   // Returns a random number that distinguishes this process from earlier processes.
   std::uint64_t process_id() const { return state_.store().options().seed; }
 
@@ -81,6 +75,10 @@ class CacheJournal final : private FlushWitness {
   // no record.
   SlotSet flushed_units_;
   std::uint64_t flush_count_ = 0;
+  // The mark that the backup file had when this process started.
+  BackupMark mark_at_start_ = 0;
+  // The result of encode_export_jobs() that a restart would arrive at.
+  std::string recorded_exports_;
   bool has_arrived_keys_ = false;
   // True while a topology that this cache has decided is being written to the journal.
   bool is_deciding_ = false;

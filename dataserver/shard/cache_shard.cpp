@@ -53,6 +53,10 @@ void CacheShard::propose(std::string payload, bool /*is_barrier*/, const Proposa
     state_.apply_move(payload);
     placement_.update_ownership();
     const std::optional<Arrival> step = backups_ != nullptr ? decode_arrival(payload) : std::nullopt;
+    // After a crash, a cache refuses the slots that its last topology wants elsewhere until it has heard from the
+    // authority. So that topology must be on disk before the slots are handed over.
+    if (backups_ != nullptr && decode_fence(payload))
+      return journal()->when_synced([done](const Result<void>& /*outcome*/) { done(true); });
     if (!step || !state_.moves().has(*step)) return world_.scheduler.defer([done] { done(true); });
     // The source shard deletes its keys once their arrival is confirmed, so sync the journal first.
     journal()->record_arrival(payload);

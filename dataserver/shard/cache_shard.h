@@ -65,7 +65,7 @@ class CacheShard final : public LocalShard {
   // undone.
   std::optional<EarlierDeadlines> deadlines_before_jump_;
   CacheIdentity identity_{options_, state_, placement_};
-  std::unique_ptr<CacheBackups> backups_;  // Null if the server runs without --backup.
+  std::unique_ptr<CacheBackups> backups_;  // Null if the server runs with --no-backup.
 };
 
 }  // namespace ringhold

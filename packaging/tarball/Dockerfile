@@ -23,6 +23,8 @@ RUN groupadd --gid 10001 ringhold && \
     install -d -o ringhold -g ringhold -m 700 /ringhold/certs /ringhold/admin-certs /ringhold/data /ringhold/backups
 COPY --from=files /out/ /
 WORKDIR /ringhold
+# A cache without --backup saves its keys here.
+ENV STATE_DIRECTORY=/ringhold/data
 USER ringhold
 EXPOSE 9443
 STOPSIGNAL SIGTERM

@@ -12,6 +12,7 @@ from pathlib import Path
 import measure
 import wire
 from harness import workspace
+from harness.cluster import knows_no_backup
 from harness.wait import eventually
 from peers import CONDA_FORGE, Missing
 from processes import Process
@@ -163,7 +164,10 @@ class Ringhold(System):
         return workspace.DATASERVER.with_name(name)
 
     def dataserver(self, port, *flags):
-        return (self.program("ringhold-dataserver"), "--addr", f"127.0.0.1:{port}", *self.bench.certs.server_flags(), *flags)
+        program = self.program("ringhold-dataserver")
+        if "--data-dir" not in flags and "--backup" not in flags and knows_no_backup(program):
+            flags += ("--no-backup",)
+        return (program, "--addr", f"127.0.0.1:{port}", *self.bench.certs.server_flags(), *flags)
 
 
 class Before:

@@ -115,7 +115,7 @@ def by_the_interval():
 
 @case(timeout=60, slow=True)
 def nothing_to_back_up_to():
-    """Without --backup, and with a file that cannot be made: clear errors."""
+    """With --no-backup, and with a file that cannot be made: clear errors."""
     server = dataserver("alone", shard=False)
     server.start()
     for command in ("SAVE", "BGSAVE", "LASTSAVE"):

@@ -1,11 +1,12 @@
 """What a cache with a backup file must not lose in a crash: keys that have arrived from other shards, flushes, and users."""
 
+import os
 import shutil
 
 from harness import workspace
 from harness.caches import Caches
 from harness.case import case
-from harness.cluster import dataserver
+from harness.cluster import dataserver, standalone
 from harness.keyspace import LIBRARY, ask, send
 from harness.processes import run
 from harness.wait import eventually
@@ -100,11 +101,57 @@ def a_journal_does_not_apply_to_another_backup():
     eventually(lambda: not journals(cluster, "a"), "the journal is removed")
 
 
+def remove_and_copy(copy, file):
+    file.unlink()
+    shutil.copy(copy, file)
+
+
+@case(variants={"cp": shutil.copy, "cp_p": shutil.copy2, "mv": os.replace, "rm_cp": remove_and_copy})
+def a_copy_that_is_put_back_is_not_flushed_again(put_back):
+    cluster, server = lone_cache_with_a_flush()
+    cluster.fill_databases(via=server)
+    send(server, ("FUNCTION", "LOAD", LIBRARY), ("SAVE",))
+    copy = shutil.copy2(cluster.file("a"), cluster.folder / "copy")
+    send(server, ("FLUSHALL",), ("FUNCTION", "FLUSH"))
+    server.kill()
+    put_back(copy, cluster.file("a"))
+    server.start()
+    assert sizes(server) == [300, 300] and len(ask(server, "FUNCTION", "LIST")) == 1
+    # A new flush counts, and does not revive the earlier ones.
+    send(server, ("FLUSHDB",), database=1)
+    server.kill()
+    server.start()
+    assert sizes(server) == [300, 0] and len(ask(server, "FUNCTION", "LIST")) == 1
+
+
+@case()
+def a_copy_of_the_folder_has_its_flushes():
+    cluster, server = lone_cache_with_a_flush()
+    server.kill()
+    folder = shutil.copytree(cluster.folder, workspace.new_folder("machine") / "files", copy_function=shutil.copy)
+    assert "an intact backup" in run([workspace.DATASERVER, "--check-backup", folder / "a.rh"]).stdout
+    with standalone("--backup", folder / "a.rh") as moved:
+        assert sizes(moved) == [0, 300]
+
+
+@case()
+def a_missing_backup_beside_the_previous_one_prevents_the_start():
+    cluster, server = lone_cache_with_a_flush()
+    server.stop()
+    cluster.file("a").unlink()
+    previous = cluster.folder / "a.rh.previous"
+    result = run(server.command)
+    assert result.returncode == 1 and f"rename {previous} to" in result.stderr, result
+    previous.rename(cluster.file("a"))
+    server.start()
+    assert sizes(server) == [300, 300]
+
+
 @case()
 def a_start_without_the_backup_keeps_its_journal():
     cluster, server = lone_cache_with_a_flush()
     server.kill()
-    aside = cluster.file("a").rename(cluster.folder / "aside")
+    aside = cluster.move_backup_aside("a")
     server.start()
     assert "whose backup is missing" in server.log()
     server.stop()
@@ -180,3 +227,13 @@ def files_of_the_first_format_open():
     server.start()
     assert [ask(server, "DBSIZE", database=database) for database in (1, 2, 3)] == [20, 0, 20]
     assert ask(server, "GET", "key:7", database=1) == b"1:7"
+
+
+@case()
+def marked_files_open():
+    """Databases 0 to 2 had 20 keys each. Database 0 was flushed, a copy from before that was put back, and database 1 was flushed.
+    Then an export closed database 2, and finished."""
+    folder = shutil.copytree(workspace.ROOT / "tests/golden/backups/journal-2", workspace.new_folder("golden") / "files")
+    with standalone("--backup", folder / "a.rh") as server:
+        assert sizes(server) == [20, 0]
+        assert str(ask(server, "GET", "key:7", database=2)).startswith("LOADING an export has closed")

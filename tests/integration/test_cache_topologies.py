@@ -1,11 +1,12 @@
 """A cache keeps its keys whenever it meets a topology: when it founds, joins and leaves a cluster, and at new addresses."""
 
+import json
 import shutil
 import time
 
 from harness.caches import Caches
 from harness.case import case
-from harness.cluster import dataserver, entry, keys_of
+from harness.cluster import Cluster, dataserver, entry, keys_of
 from harness.keyspace import ask, send
 from harness.wait import eventually
 
@@ -115,7 +116,7 @@ def new_cluster_waits_for_a_backup_that_was_not_copied():
         cluster.fill_databases()
         for server in (cluster.proxy, *cluster.servers.values()):
             server.stop()
-        aside = cluster.file("b").rename(cluster.folder / "aside")
+        aside = cluster.move_backup_aside("b")
         for name in "abc":
             cluster.readdress(name)
         cluster.write(cluster.entries(*"abc"))
@@ -162,7 +163,7 @@ def slots_wait_for_a_cache_that_is_down(edit):
     with Caches(3) as cluster:
         cluster.fill_databases()
         cluster["c"].stop()
-        time.sleep(3.5)  # a cache without a backup file would be given up after 3 s
+        time.sleep(3.5)  # after 3 s, the proxy counts the cache as absent
         cluster.write(cluster.entries(*names, **weights))
         eventually(lambda: "shard 'c' has no leader to hand over its slots" in cluster.status_text(), "the status says why")
         cluster["c"].start()
@@ -186,6 +187,20 @@ def lost_cache_is_given_up_by_forget(name):
 
 
 @case(slow=True)
+def paused_cache_without_a_backup_file_is_not_replaced_by_an_empty_one():
+    with Cluster(2) as cluster:
+        pairs = cluster.fill(100)
+        empty = dataserver("b").start()
+        cluster["b"].pause()
+        eventually(lambda: "down: " in json.dumps(cluster.status()["shards"]), "the proxy misses it", 30, 0.2)
+        cluster.write([*cluster.entries("a"), entry("b", empty.port)])
+        eventually(lambda: "may still have its keys" in json.dumps(cluster.status()["pending"]), "the edit waits", interval=0.1)
+        cluster["b"].resume()
+        assert eventually(lambda: send(cluster.proxy, ("DBSIZE",)), "it serves again") == [len(pairs)]
+        empty.stop()
+
+
+@case(slow=True)
 def restarted_proxy_does_not_give_up_a_cache_that_it_has_not_heard():
     cluster = Caches(2)
     cluster.servers["a"] = dataserver("a", folder=cluster.folder)
@@ -194,7 +209,7 @@ def restarted_proxy_does_not_give_up_a_cache_that_it_has_not_heard():
         cluster["b"].stop()
         cluster.proxy.stop()
         cluster.proxy.start()
-        time.sleep(3.5)  # a cache without a backup file would be given up after 3 s
+        time.sleep(3.5)  # after 3 s, the proxy counts the cache as absent
         cluster.write(cluster.entries("a"))
         eventually(lambda: "ringhold cluster forget b" in cluster.status_text(), "the status gives the advice")
         cluster["b"].start()
@@ -232,7 +247,7 @@ def start_without_the_backup_file_needs_attention():
         cluster.fill_databases()
         eventually(lambda: cluster.status()["shards"][0]["keys"] == 900, "the proxy has counted the keys")
         cluster["a"].stop()
-        aside = cluster.file("a").rename(cluster.folder / "aside")
+        aside = cluster.move_backup_aside("a")
         cluster["a"].start()
         eventually(lambda: "had 900 keys, and has started without" in cluster.proxy.ringhold("status", "--check").stdout, "a warning")
         cluster["a"].stop()

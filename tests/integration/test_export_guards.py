@@ -106,17 +106,16 @@ def caches_that_have_crashed_do_not_overwrite_newer_writes():
         command = ("export", target.url, "--finish", "--replace")
         done(node, *command)
         send(target, ("SET", "written after the switch", 1))
-        source["a"].kill()
-        source["a"].start()
-        eventually(lambda: ask(node, "EXISTS", keys_of(source.owners(), "a", 1, "absent")[0]) == 0, "the cache is open again")
-        one_is_open = refused(node, *command)["error"]
         source.crash_all()
         source.start_all()
-        eventually(lambda: ask(node, "DBSIZE") == 100, "the caches have their saved keys")
-        expect_words(expect_untouched(target, lambda: refused(node, *command))["error"], "newer keys", "FLUSHDB")
-        expect_words(one_is_open, "only some of its shards")
-        send(target, ("FLUSHDB",))
-        assert done(node, *command)["keys"] == 100
+        for name in "ab":
+            (key,) = eventually(lambda: keys_of(source.owners(), name, 1), "the topology is back")
+            eventually(lambda: str(ask(node, "GET", key)).startswith("LOADING an export has closed"), "the cache is still closed")
+        expect_words(expect_untouched(target, lambda: refused(node, *command))["error"], "has finished", "newer keys")
+        done(node, "export", "--abort")
+        source.crash_all()
+        source.start_all()
+        eventually(lambda: ask(node, "DBSIZE") == 100, "the caches stay open, and have their saved keys")
 
 
 @case()

@@ -41,7 +41,7 @@ def every_metric_of_the_list(which):
                     bad.append(f"{name} has {len(family.samples)} samples")
             others = DATASERVER if which == "proxy" else PROXY
             bad += [f"{name} is another kind of process's" for name in others.keys() & found.names()]
-            bad += [f"{name} without --backup" for name in BACKUP.keys() & found.names()]
+            bad += [f"{name} with --no-backup" for name in BACKUP.keys() & found.names()]
             assert not bad, f"{moment}:\n" + "\n".join(bad)
             samples = sum(len(family.samples) for family in found.families.values())
             note(f"{moment}: {len(found.families)} metrics, {samples} samples, {len(found.text):,} bytes")

@@ -74,7 +74,9 @@ def an_unset_variable_does_not_make_a_cache():
 @case()
 def options_of_servers():
     expect_warnings([workspace.DATASERVER, *NO_CA], {
-        "--backup-interval 60s": "--backup-interval",
+        "--backup-interval 60s": "",
+        "--no-backup --backup-interval 60s": "--backup-interval",
+        "--data-dir d --no-backup": "--no-backup",
         "--data-dir d --backup-interval 60s": "--backup-interval",
         "--backup b --backup-interval 60s --eviction volatile --zone east": "",
         "--keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east":

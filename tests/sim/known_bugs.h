@@ -253,6 +253,7 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"arrival-not-journaled", "keys that have moved to a cache are in no file until its next backup"},
     {"backup-without-arrivals", "a cache's backup lacks the keys that are arriving"},
     {"flush-not-journaled", "a crash brings the keys of a flushed cache back"},
+    {"flush-ignores-mark", "a cache flushes a copy of its backup that was put in place after the flush"},
     {"flush-answered-early", "a cache answers a flush before its journal has it"},
     {"journal-not-synced", "a cache's journal is not synced"},
     {"decision-not-journaled", "a cache announces a topology that it may forget in a crash"},

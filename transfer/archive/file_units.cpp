@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "dataserver/backup/restore.h"
+#include "transfer/archive/journaled_backup.h"
 #include "transfer/archive/log_salvage.h"
 #include "transfer/archive/shard_replay.h"
 
@@ -48,10 +49,20 @@ std::optional<FileUnits> units_of_file(Tasks& tasks, ServerFile& file) {
       file.snapshot.empty() ? Result<BackupHeader>(Error{}) : read_backup_header(disk, file.snapshot);
   if (header && !replay->load_header(*header))
     replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);
-  const LogScanner::State state = replay->scanner_state();
+  LogScanner::State state = replay->scanner_state();
   const bool is_file = file.folder.empty();
+  std::optional<Id128> journaled_shard;
+  if (is_file && header) {
+    const auto journal = JournaledBackup::read(disk, file.snapshot, *header);
+    if (journal && *journal != nullptr) {
+      state.topology = (*journal)->replay().topology();
+      journaled_shard = (*journal)->replay().shard();
+    }
+  }
   if (is_file && state.topology == nullptr) return std::nullopt;
-  const Id128 shard = is_file ? shard_of_file(disk, file.snapshot, *header, *state.topology) : file.shard;
+  const Id128 shard = journaled_shard ? *journaled_shard
+                      : is_file       ? shard_of_file(disk, file.snapshot, *header, *state.topology)
+                                      : file.shard;
   LogScanner scanner(shard, /*is_standalone=*/false, state);
   const auto scan = [&scanner](const raft::Entry& entry) {
     LogRecord unused;

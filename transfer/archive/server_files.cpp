@@ -11,6 +11,7 @@
 #include "cluster/raft_io/log_recovery.h"
 #include "common/base/checksum.h"
 #include "transfer/archive/file_units.h"
+#include "transfer/archive/journaled_backup.h"
 #include "transfer/archive/log_salvage.h"
 #include "transfer/archive/shard_replay.h"
 #include "transfer/files/store_records.h"
@@ -76,37 +77,50 @@ class ServerFilesSource final : public Source {
     return {};
   }
 
-  Result<void> load_header(const Part& part, ShardReplay& replay) {
+  Result<BackupHeader> load_header(const Part& part, ShardReplay& replay) {
     Result<std::unique_ptr<ReadableFile>> file = disk_.open_file(part.snapshot);
     if (!file) return file.error();
     const std::uint64_t size = (*file)->size();
-    const Result<BackupHeader> header = read_header_of(std::move(*file), part.snapshot);
+    Result<BackupHeader> header = read_header_of(std::move(*file), part.snapshot);
     if (!header) return header.error();
     fingerprint_ = checksum(encode_backup_header(*header), fingerprint_ + size);
     const Result<void> loaded = replay.load_header(*header);
-    return loaded ? loaded
-                  : Error{fmt::format("{} cannot be used: {}", part.snapshot, loaded.error().message)};
+    if (loaded) return header;
+    return Error{fmt::format("{} cannot be used: {}", part.snapshot, loaded.error().message)};
   }
 
-  Result<void> adopt(ShardReplay& replay) {
-    for (const auto& [name, code] : replay.libraries()) libraries_[name] = code;
-    return check_not_half_loaded(replay.jobs(), databases_, half_loaded_);
+  Result<void> adopt(const FunctionLibraries::Codes& libraries, const LoadJobs& jobs) {
+    for (const auto& [name, code] : libraries) libraries_[name] = code;
+    return check_not_half_loaded(jobs, databases_, half_loaded_);
   }
 
   Result<void> read_file(const Part& part, RecordSink& sink, ShardKeys::Scale scale) {
     ShardReplay replay(tasks_.world(), part.shard);
-    if (Result<void> loaded = load_header(part, replay); !loaded) return loaded;
-    if (Result<void> whole = adopt(replay); !whole) return whole;
+    const Result<BackupHeader> header = load_header(part, replay);
+    if (!header) return header.error();
+    const auto found = JournaledBackup::read(disk_, part.snapshot, *header);
+    if (Result<void> tolerated = found ? Result<void>() : tolerate(found.error(), sink); !tolerated)
+      return tolerated;
+    JournaledBackup* journal = found ? found->get() : nullptr;
+    if (Result<void> whole =
+            adopt(journal != nullptr ? journal->libraries() : replay.libraries(), replay.jobs());
+        !whole)
+      return whole;
     Result<std::unique_ptr<ReadableFile>> file = disk_.open_file(part.snapshot);
     if (!file) return file.error();
-    ShardKeys keys(sink, ~part.superseded, replay.jobs(), scale);
+    const SlotSet emptied = journal != nullptr ? journal->replay().emptied_units() : SlotSet();
+    ShardKeys keys(sink, ~(part.superseded | emptied), replay.jobs(), scale);
     Result<void> read = yield_backup(std::move(*file), part.snapshot, keys);
-    return read || keys.has_failed() ? read : tolerate(read.error(), sink);
+    if (!read && !keys.has_failed()) read = tolerate(read.error(), sink);
+    if (!read || journal == nullptr) return read;
+    fingerprint_ += journal->fingerprint();
+    ShardKeys arrived(sink, ~part.superseded, replay.jobs(), {scale.done + scale.share, 0, scale.total});
+    return yield_keys(journal->arrived_keys(), ~SlotSet(), header->log_time, arrived);
   }
 
   Result<void> load_snapshot(const Part& part, ShardReplay& replay) {
     if (part.snapshot.empty()) return {};
-    if (Result<void> loaded = load_header(part, replay); !loaded) return loaded;
+    if (const Result<BackupHeader> header = load_header(part, replay); !header) return header.error();
     Result<std::unique_ptr<ReadableFile>> file = disk_.open_file(part.snapshot);
     const Result<void> loaded = file ? replay.load_keys(std::move(*file)) : file.error();
     return loaded ? loaded
@@ -136,7 +150,7 @@ class ServerFilesSource final : public Source {
                     [&replay](const raft::Entry& entry) { return replay->apply(entry); });
     if (Result<void> tolerated = read ? read : tolerate(read.error(), sink); !tolerated) return tolerated;
     fingerprint_ = checksum(part.shard.hex(), fingerprint_ + replay->position().index.value);
-    if (Result<void> whole = adopt(*replay); !whole) return whole;
+    if (Result<void> whole = adopt(replay->libraries(), replay->jobs()); !whole) return whole;
     ShardKeys keys(sink, ~part.superseded, replay->jobs(), scale);
     return yield_keys(replay->store(), ~SlotSet(), replay->log_time(), keys);
   }

@@ -1,4 +1,4 @@
-// A Source that reads the files of data servers: snapshots and cache backups (.rh files), and data
+// A Source that reads the files of data servers: snapshots, cache backups with their journals, and data
 // directories. Each shard is restored as its file shows it, so several files do not form a consistent point
 // in time.
 #pragma once

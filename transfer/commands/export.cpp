@@ -2,7 +2,6 @@
 // transfer/export/README.md lists the steps, and what a failure of each step leaves behind.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -48,6 +47,7 @@ Result<Report> export_keys(const Context& context, ExportDestination& destinatio
   }
   Result<void> done = closing != nullptr ? closing->close(context.progress) : Result<void>();
   if (done) done = source.refresh();
+  if (closing != nullptr && done) done = closing->check_no_cache_restarted();
   if (!done) return done.error();
   Result<Report> report = destination.write(source);
   if (!has_succeeded(report)) return report;
@@ -86,14 +86,7 @@ Result<void> check_may_overwrite(const Context& context, bool is_unfinished) {
         finished->spec.title, name,
         is_other_part ? "To keep them, export the tenant into an empty database with --database 0=N. " : "")};
   }
-  const auto is_durable = [](const TargetShard& shard) { return shard.info.is_durable; };
-  if (!request.finish || is_unfinished || std::ranges::all_of(target->shards, is_durable)) return {};
-  // The advice is not --again, because that would stay in the command line when the user repeats it.
-  return Error{
-      fmt::format("{} may have newer keys than the cluster, because caches forget in a crash that an export "
-                  "has finished; "
-                  "nothing was changed. If its keys are outdated, {}, and repeat the command",
-                  name, is_redis_url(name) ? "delete them with FLUSHDB" : "delete the file")};
+  return {};
 }
 
 Report export_report(std::string_view verb, std::string_view destination, const ExportSource::Counts& counts,

@@ -14,6 +14,10 @@ namespace ringhold::transfer {
 
 namespace {
 
+constexpr std::string_view kTenantsAreLeftOut =
+    "the keys of tenants are left out: export each with --tenant, to a target of its own or into an "
+    "empty database with --database 0=N";
+
 // Passes on the records that the command line selects, with the database numbers that they get in the
 // destination.
 class ExportFilter final : public ForwardingSink {
@@ -97,6 +101,7 @@ Result<void> clear_archive(ObjectStore& store) {
 Result<void> ExportSource::refresh() {
   const Request& request = context_.request;
   source_.reset();
+  if (is_from_file()) return {};
   if (store_ == nullptr) {
     auto opened = context_.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
     if (!opened) return opened.error();
@@ -113,7 +118,33 @@ Result<void> ExportSource::refresh() {
   return archived ? Result<void>() : archived.error();
 }
 
+bool ExportSource::is_from_file() const {
+  const std::string& from = context_.request.from;
+  if (from.empty() || from.find("://") != std::string::npos) return false;
+  const Result<PathInfo> found = context_.tasks.world().disk.inspect_path(from);
+  return found && found->kind == PathInfo::Kind::kFile;
+}
+
+Result<void> ExportSource::open_file() {
+  const Request& request = context_.request;
+  if (!request.to.empty()) return Error{"--to needs an archive; a file holds only one point in time"};
+  Result<ServerFiles> file =
+      open_server_files(context_.tasks, {request.from}, request.partial, context_.cut().databases);
+  if (!file) return file.error();
+  file_ = std::move(*file);
+  if (!file_.missing.empty() && !request.partial)
+    return Error{file_.missing +
+                 ": restore the files of all shards into a cluster and export that, or say --partial to do "
+                 "without these keys"};
+  if (!file_.missing.empty()) context_.progress.warn(file_.missing);
+  selection_ = request.load.selection;
+  if (!selection_.source_tenant().empty()) return select_source_tenant(file_.users, selection_);
+  if (!file_.users.tenants().all().empty()) context_.progress.warn(kTenantsAreLeftOut);
+  return {};
+}
+
 Result<void> ExportSource::open() {
+  if (is_from_file()) return open_file();
   CutRequest cut = context_.cut();
   if (!context_.request.from.empty()) cut.damaged = &damaged_snapshots_;
   auto opened = open_archive(context_, *store_, cut);
@@ -123,9 +154,7 @@ Result<void> ExportSource::open() {
   if (!selection_.source_tenant().empty()) {
     if (Result<void> found = select_source_tenant(source_->read_users(), selection_); !found) return found;
   } else if (source_->has_tenants()) {
-    context_.progress.warn(
-        "the keys of tenants are left out: export each with --tenant, to a target of its own or into an "
-        "empty database with --database 0=N");
+    context_.progress.warn(kTenantsAreLeftOut);
   }
   source_->want_only(selection_.sources());
   return {};
@@ -145,7 +174,8 @@ Result<void> ExportSource::try_snapshots(const std::function<Result<void>()>& at
 Result<ExportSource::Counts> ExportSource::read(RecordSink& sink, std::string_view stage) {
   ExportFilter filter(context_, selection_, sink);
   context_.progress.begin(stage);
-  if (const Result<void> read = source_->read(filter); !read) return read.error();
+  Source& source = file_.source != nullptr ? *file_.source : *source_;
+  if (const Result<void> read = source.read(filter); !read) return read.error();
   advise_renumbering(filter.origins());
   return Counts{filter.keys(), filter.libraries(), filter.origins()};
 }

@@ -1,5 +1,5 @@
 // ExportSource: reads the keys that an export selects, with the database numbers that they get in the
-// destination. The keys come from the archive of --from, or from a backup of the running cluster in the work
+// destination. The keys come from the archive or the backup file of --from, or from a backup of the running cluster in the work
 // directory. Its functions block, so they must be called from a single task (transfer/base/tasks.h).
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 
+#include "transfer/archive/server_files.h"
 #include "transfer/commands/context.h"
 
 namespace ringhold::transfer {
@@ -36,7 +37,7 @@ class ExportSource {
   Result<void> try_snapshots(const std::function<Result<void>()>& attempt);
 
   // time() and read() refer to the point in time that try_snapshots() has chosen last.
-  UnixMs time() const { return source_->time_by_clock(); }
+  UnixMs time() const { return file_.source != nullptr ? file_.time : source_->time_by_clock(); }
   // Returns how far the running cluster's clock is ahead of this machine's. It is 0 for the archive of --from.
   UnixMs clock_lead() const { return context_.request.from.empty() ? source_->cut().time - time() : 0; }
   Result<Counts> read(RecordSink& sink, std::string_view stage);
@@ -44,11 +45,14 @@ class ExportSource {
  private:
   Result<void> open();
   void advise_renumbering(const Origins& origins);
+  bool is_from_file() const;
+  Result<void> open_file();
 
   const Context& context_;
   std::unique_ptr<ObjectStore> store_;
   std::set<std::string> damaged_snapshots_;
   std::unique_ptr<ArchiveSource> source_;
+  ServerFiles file_;  // Takes the place of `source_` if --from names a backup file.
   Selection selection_;
   bool has_advised_renumbering_ = false;
 };

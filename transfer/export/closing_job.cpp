@@ -54,6 +54,7 @@ Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& dest
                 .title = fmt::format("export {}{} --finish", destination, selection.text())};
   target->choose_job(spec.name);
   ClosingJob job(cluster, std::move(spec), neighbours, std::move(*target));
+  job.compare_lives();
   if (const Result<void> quiet = job.check_no_conflicting_job(); !quiet) return quiet.error();
   return job;
 }
@@ -62,7 +63,25 @@ Result<void> ClosingJob::refresh() {
   Result<Target> target = survey(cluster_, spec_.name);
   if (!target) return target.error();
   target_ = std::move(*target);
+  compare_lives();
   return check_no_conflicting_job();
+}
+
+void ClosingJob::compare_lives() {
+  for (std::size_t index = 0; index < target_.shards.size(); ++index) {
+    const TargetShard& shard = target_.shards[index];
+    if (owns_closed_slots(index)) lives_.try_emplace(shard.name.id, shard.info.life);
+    const auto first = lives_.find(shard.name.id);
+    if (first != lives_.end() && first->second != shard.info.life) restarted_cache_ = shard.name.name;
+  }
+}
+
+Result<void> ClosingJob::check_no_cache_restarted() {
+  if (Result<void> asked = refresh(); !asked || restarted_cache_.empty()) return asked;
+  return Error{fmt::format(
+      "the export may lack writes, because a cache has restarted: if shard '{}' has crashed, it has lost the "
+      "writes since its last backup. Repeat the command to export the keys that it has now",
+      restarted_cache_)};
 }
 
 bool ClosingJob::owns_closed_slots(std::size_t shard) const {
@@ -127,7 +146,7 @@ Result<void> ClosingJob::check_can_close() const {
 }
 
 Result<void> ClosingJob::close(Progress& progress) {
-  if (Result<void> asked = refresh(); !asked) return asked;
+  if (Result<void> asked = check_no_cache_restarted(); !asked) return asked;
   // Keep the job's run id, because beginning the job again would erase the record that an export has
   // succeeded.
   if (is_closed() && finished() != nullptr) {
@@ -139,6 +158,7 @@ Result<void> ClosingJob::close(Progress& progress) {
   Result<Target> closed = begin_without_steps(cluster_, progress, spec_);
   if (!closed) return explain_displacement(closed.error());
   target_ = std::move(*closed);
+  compare_lives();
   may_reopen_ = was_open;
   progress.say(subject() + " is closed to clients; `ringhold export --abort` opens it again");
   return {};
@@ -148,7 +168,8 @@ Result<void> ClosingJob::check_still_closed() {
   if (Result<void> asked = refresh(); !asked) return asked;
   if (is_closed_by(spec_.run)) return {};
   return Error{
-      "the export may lack writes, because a cache has restarted, somebody has used --abort, or another "
+      "the export may lack writes, because a cache has restarted without a backup file, somebody has used "
+      "--abort, or another "
       "export has taken over"};
 }
 
@@ -170,7 +191,8 @@ std::string ClosingJob::reopen() {
   std::string closed_part = subject();
   closed_part.front() = static_cast<char>(std::toupper(closed_part.front()));
   if (may_reopen_ && !is_taken_over && end_run(cluster_, target_, spec_.run, /*is_done=*/false))
-    return closed_part + " is open again, and has all its keys";
+    return closed_part +
+           (restarted_cache_.empty() ? " is open again, and has all its keys" : " is open again");
   const char* state = has_tried_to_close_ ? "may still be closed"
                       : is_closed()       ? "stays closed"
                                     : "is closed at only some of its shards, and the others accept writes";

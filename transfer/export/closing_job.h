@@ -2,7 +2,7 @@
 // functions block, so they must be called from a single task (transfer/base/tasks.h).
 //
 // To the shards it looks like a restore that never sends any keys (dataserver/load/README.md). Clients get
-// -LOADING, even after a failover. The slots do not move, and an abort deletes nothing. A shard begins a job
+// -LOADING, even after a failover or a restart. The slots do not move, and an abort deletes nothing. A shard begins a job
 // only while it holds no locks for transactions, and grants no locks afterwards. So every transaction across
 // shards is either complete or refused.
 //
@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -47,6 +48,10 @@ class ClosingJob {
   // Closes the databases to clients. It first waits for a running slot migration to end. If an earlier export
   // has not succeeded, this export takes over its job.
   Result<void> close(Progress& progress);
+  // Fails if a cache with exported keys has restarted since inspect(), because it may have lost acknowledged
+  // writes. It must be called when the keys have been copied from the shards. A later restart loses nothing that
+  // the export needs.
+  Result<void> check_no_cache_restarted();
   // Fails unless every shard has stayed closed since close().
   Result<void> check_still_closed();
   // Records at all shards that the destination has every key.
@@ -61,6 +66,7 @@ class ClosingJob {
       : cluster_(cluster), spec_(std::move(spec)), neighbours_(neighbours), target_(std::move(target)) {}
 
   Result<void> check_no_conflicting_job() const;
+  void compare_lives();
   // Returns true if the shard owns any slots that the job closes.
   bool owns_closed_slots(std::size_t shard) const;
   bool is_closed_by(std::uint64_t run) const;
@@ -70,6 +76,9 @@ class ClosingJob {
   LoadSpec spec_;
   DatabaseSet neighbours_;  // The databases that the export would have without --database.
   Target target_;
+  // The ShardInfo::life with which each shard with exported keys was first seen, by the shard's id.
+  std::map<std::string, std::uint64_t> lives_;
+  std::string restarted_cache_;  // The name of a shard whose life has changed, or empty.
   bool has_tried_to_close_ = false;
   bool may_reopen_ = false;
 };

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/load/export_jobs.h"
 #include "transfer/base/report.h"
 #include "transfer/load/selection.h"
 #include "transfer/load/target.h"
@@ -27,11 +28,6 @@ class JobChoice {
   std::string id_;
   std::vector<std::string> phrases_;  // The phrases that a job's title must contain.
 };
-
-// Returns true if `spec` is the job by which `ringhold export --finish` has closed the cluster.
-inline bool is_export(const LoadSpec& spec) {
-  return spec.title.starts_with("export ");
-}
 
 // Returns the error for the case that none of the `open` jobs matches the command line.
 Error no_such_job(const std::vector<LoadSpec>& open);

@@ -136,6 +136,29 @@ Result<Target> begin_after_migrations(Cluster& cluster, Progress& progress, cons
   return Error{"a resize is not getting on, and a load cannot begin during one: see `ringhold status`"};
 }
 
+// Fails unless each cache that took part in the ended run still has its keys. A cache saves a job together with
+// its keys, so one that has restarted has them all exactly if it still knows that the job is done.
+Result<void> check_caches_kept_run(const Target& before, const Result<Target>& after, std::uint64_t run) {
+  for (const TargetShard& cache : before.shards) {
+    if (cache.info.is_durable || !has_run(cache, run)) continue;
+    if (!after) {
+      return Error{
+          fmt::format("all keys were loaded, but a cache may have lost them since: {}. Repeat the command "
+                      "when all shards are up",
+                      after.error().message)};
+    }
+    for (const TargetShard& now : after->shards) {
+      if (now.name.id != cache.name.id || now.info.life == cache.info.life) continue;
+      if (has_run(now, run) && now.job->phase == LoadPhase::kDone) continue;
+      return Error{
+          fmt::format("the cache of shard '{}' has restarted, and has lost keys that were loaded: repeat the "
+                      "command with --again",
+                      cache.name.name)};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec) {
@@ -402,8 +425,10 @@ Result<LoadCounts> LoadRun::end(const std::string& position, const Look& look) {
   if (const Result<void> drained = drain(); !drained) return drained.error();
   if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
     return ended.error();
-  // The job has succeeded, even if its statistics cannot be fetched.
+  has_ended_ = true;
   const Result<Target> after = survey(cluster_, spec_.name);
+  if (const Result<void> kept = check_caches_kept_run(target_, after, spec_.run); !kept) return kept.error();
+  // The job has succeeded, even if its statistics cannot be fetched.
   if (!after) {
     counts_warning_ =
         "all keys were loaded, but the shards could not be asked how many, so the counts are shown as 0: " +

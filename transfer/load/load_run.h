@@ -98,6 +98,8 @@ class LoadRun {
   // the job. `look` may add checks to that look. Returns the counts summed over all shards.
   using Look = std::function<Result<void>(const Target& now)>;
   Result<LoadCounts> end(const std::string& position, const Look& look = {});
+  // Returns true if all shards have ended the job, even if end() has failed afterwards.
+  bool has_ended() const { return has_ended_; }
   // Returns the keys that already existed during a merge, on all shards. The result is valid once end() has
   // succeeded.
   const ExistingKeys& existing_keys() const { return existing_keys_; }
@@ -119,6 +121,7 @@ class LoadRun {
   std::vector<ShardMark> marks_;
   ExistingKeys existing_keys_;
   std::string counts_warning_;
+  bool has_ended_ = false;
 };
 
 // Begins a job that closes its databases to clients, but sends nothing, so that their keys stay. It waits

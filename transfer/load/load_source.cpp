@@ -243,6 +243,19 @@ class SourceLoad {
     return nullptr;
   }
 
+  // Returns a cache that has slots of the completed job but no record of it, or null. Either it has lost the
+  // job's keys in a crash, or it was added later.
+  const TargetShard* cache_without(const LoadJob& job) const {
+    for (std::size_t index = 0; index < target_.shards.size(); ++index) {
+      const TargetShard& shard = target_.shards[index];
+      const bool knows = shard.job && shard.job->spec.run == job.spec.run;
+      if (!shard.info.is_durable && !knows &&
+          (target_.layout.units_of(index) & units_of(job.spec.databases)).any())
+        return &shard;
+    }
+    return nullptr;
+  }
+
   Report refuse_repetition(const LoadJob& job) {
     report_.fields.flag("loaded", false).time("completed", job.changed_at);
     report_.failure = fmt::format(
@@ -257,9 +270,16 @@ class SourceLoad {
         "nothing was loaded now: this command was completed at {}. To load once more, say --again",
         format_time(job.changed_at)));
     report_.fields.flag("loaded", false).time("completed", job.changed_at);
+    const TargetShard* cache = cache_without(job);
+    if (cache != nullptr) {
+      report_.lines.back() += fmt::format(
+          ". The cache of shard '{}' has no record of it: unless that shard was added later, a crash has "
+          "lost its keys",
+          cache->name.name);
+    }
     // A running Redis may have changed since the completed import. Report a failure, so that a script does
     // not assume that it has a current copy.
-    if (opened_.is_live) {
+    if (opened_.is_live || cache != nullptr) {
       report_.failure = std::move(report_.lines.back());
       report_.lines.pop_back();
     }
@@ -414,6 +434,7 @@ class SourceLoad {
         sent ? run_->end(sender.position(), [this](const Target& now) { return look_for_keys(now); })
              : sent.error();
     if (sent && !why_start_over_.empty() && is_merge(request_.existing)) return give_up_merge(counts.error());
+    if (!counts && run_->has_ended()) return counts.error();
     if (!counts) {
       return Error{
           fmt::format("{}. The job stays open: repeat the command to go on, or give it up with --abort",

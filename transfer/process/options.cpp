@@ -310,7 +310,7 @@ class Parser {
   }
 
   void declare_export() {
-    line_.text("from", request_.from, "An archive, in place of the running cluster");
+    line_.text("from", request_.from, "An archive or a cache's backup file, in place of the running cluster");
     line_.flag("finish", request_.finish,
                "First close the cluster to clients, so that the export has every acknowledged write");
     line_.flag("abort", request_.abort, "Open the cluster again after --finish, with all its keys");

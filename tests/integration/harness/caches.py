@@ -23,6 +23,11 @@ class Caches(Cluster):
     def file(self, name):
         return self.folder / f"{name}.rh"
 
+    def move_backup_aside(self, name):
+        """So that the server starts empty. Returns the new path of its backup file."""
+        self.file(name).with_suffix(".rh.previous").unlink(missing_ok=True)
+        return self.file(name).rename(self.folder / "aside")
+
     def readdress(self, name, port=None, is_named=True):
         """The server of that shard gets another port for its next start, and keeps its file."""
         flags = ("--backup", str(self.file(name)), *self.flags)

@@ -2,8 +2,10 @@
 
 import binascii
 import contextlib
+import functools
 import json
 import os
+import subprocess
 
 import redis
 
@@ -18,12 +20,27 @@ def entry(name, port, weight=1):
     return {"name": name, "weight": weight, "replicas": [f"127.0.0.1:{port}"]}
 
 
+@functools.cache
+def knows_no_backup(program):
+    """Releases before 0.5.0 lack that option, and keep nothing by default."""
+    return b"--no-backup" in subprocess.run([program, "--help"], capture_output=True, timeout=60, check=False).stdout
+
+
 class Node(Server):
     """A data server or a proxy, with ways to talk to it."""
 
     def __init__(self, name, program, arguments, folder, certs, env=None):
         super().__init__(name, program, arguments, folder, env)
         self.certs = certs
+        self.has_default_backup = False
+
+    def command_to_start(self):
+        """A cache gets --no-backup, so that it restarts empty, unless the case has chosen its files or has set `has_default_backup`."""
+        options = {word.partition("=")[0] for word in map(str, self.command)}
+        is_bare = str(workspace.DATASERVER) in options and options.isdisjoint(("--backup", "--no-backup", "--data-dir", "--config"))
+        if is_bare and not self.has_default_backup and knows_no_backup(workspace.DATASERVER):
+            return [*self.command, "--no-backup"]
+        return self.command
 
     def redis(self, who="client", **options):
         options = {"socket_timeout": 15, "decode_responses": True, **options}

@@ -64,7 +64,7 @@ REPLICA = {
 }
 # ... at the leader of a shard with several replicas.
 LEADER = {"ringhold_replica_behind_bytes": ("gauge", {"replica"})}
-# With --data-dir or --backup.
+# Unless the server has --no-backup.
 DISK = {
     "ringhold_disk_free_bytes": ("gauge", set()),
     "ringhold_disk_size_bytes": ("gauge", set()),

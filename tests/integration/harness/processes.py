@@ -18,8 +18,8 @@ READY = re.compile(r"^ready addr=(\S+):(\d+)$", re.MULTILINE)
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
 SANITIZER_REPORT = re.compile(r"^.*(?:(?:ERROR|WARNING): \w+Sanitizer: |: runtime error: )", re.MULTILINE)
 
-# The settings of whoever runs the tests must not reach the client.
-for _name in ("RINGHOLD_ADDR", "RINGHOLD_CERTS", "RINGHOLD_PASSWORD"):
+# The settings of whoever runs the tests must not reach the programs.
+for _name in ("RINGHOLD_ADDR", "RINGHOLD_CERTS", "RINGHOLD_PASSWORD", "STATE_DIRECTORY"):
     os.environ.pop(_name, None)
 
 _LIBC = ctypes.CDLL(None)
@@ -48,13 +48,16 @@ class Server:
     def output_path(self):
         return self.folder / f"{self.name}.out.{self.starts}"
 
+    def command_to_start(self):
+        return self.command
+
     def start(self, wait=True):
         assert self.process is None, f"{self.name} is running"
         self.starts += 1
         self.killed = False
         with open(self.log_path, "ab") as log, open(self.output_path, "wb") as output:
             self.process = subprocess.Popen(
-                self.command,
+                self.command_to_start(),
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=log,

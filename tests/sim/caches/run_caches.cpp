@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "dataserver/load/load_job.h"
 #include "tests/sim/caches/cache_site.h"
 #include "tests/sim/scenario/team.h"
 
@@ -47,6 +49,9 @@ class CacheOperator {
                                    &Self::list_empty_server,
                                    &Self::list_stranger,
                                    &Self::use_old_backup,
+                                   &Self::put_copy_back,
+                                   &Self::remove_paused,
+                                   &Self::crash_while_closed,
                                    &Self::forget_one,
                                    &Self::audit,
                                    &Self::settle,
@@ -391,6 +396,81 @@ class CacheOperator {
     site_.give_up_keys_of(*topology, server.shard);
     server.process->files().write(kBackupFile, old->second);
     site_.start(server);
+    settle();
+  }
+
+  // A flush survives every crash, unless a copy from before it is put in place. The ledger has no keys in the
+  // database that this uses.
+  void put_copy_back() {
+    settle();
+    if (!site_.going()) return;
+    const TopologyPtr topology = site_.topology();
+    const Database database{CacheSite::kDatabases};
+    SimServer& server = server_of(topology->shards[topology->owner_of_unit(unit_of(database))].name);
+    const auto ask = [&](const Talker::Command& command) {
+      return site_.ask(server.address, {{"SELECT", std::to_string(database.number)}, command}).back();
+    };
+    const auto expect_after_crash = [&](std::int64_t keys, std::string_view after) {
+      site_.crash(server);
+      settle();
+      if (const ReplyValue found = ask({"DBSIZE"}); found.is_error() || found.integer != keys)
+        site_.fail(fmt::format("{} keys instead of {} after {} {}", found.integer, keys, after, found.text));
+    };
+    if (ask({"SET", "copied", "1"}).is_error()) return;
+    site_.save(server);
+    const Result<std::string> copy = server.process->files().read(kBackupFile, limits::kMiB);
+    if (!copy || ask({"FLUSHDB"}).is_error()) return;
+    if (rng_.one_in(2)) expect_after_crash(0, "a flush");
+    site_.crash(server);
+    server.process->files().write(kBackupFile, *copy);
+    settle();
+    expect_after_crash(1, "the copy was put back");
+    ask({"FUNCTION", "FLUSH"});
+    expect_after_crash(1, "a later flush of functions");
+    if (!ask({"FLUSHDB"}).is_error()) expect_after_crash(0, "a flush of the copy");
+  }
+
+  // A removed server that is only paused hands over its keys when it goes on.
+  void remove_paused() {
+    settle();
+    SimServer& server = pick_listed();
+    if (!site_.going() || !may_unlist(server)) return;
+    site_.note("pause of " + server.name);
+    server.process->pause();
+    unlist(server);
+    save_file();
+    site_.run_for_ms(3000, 20'000);
+    server.process->resume();
+    settle();
+  }
+
+  // A server that an export has closed is still closed after a crash, and open again after --abort.
+  void crash_while_closed() {
+    settle();
+    if (!site_.going()) return;
+    SimServer& server = pick_listed();
+    const TopologyPtr topology = site_.topology();
+    const std::string shard = topology->find_shard(server.shard)->id.hex();
+    const LoadSpec spec{.name = rng_.next(),
+                        .run = rng_.next(),
+                        .databases = DatabaseSet::shared(),
+                        .title = "export file --finish"};
+    const std::string run = std::to_string(spec.run);
+    const auto ask = [&](const Talker::Command& command) {
+      return site_.ask(server.address, {command}).front();
+    };
+    if (ask({"LOAD", "BEGIN", shard, "1", encode_load_begin({spec, 0, topology->version})}).is_error())
+      return;
+    const bool is_finished = rng_.one_in(2) && !ask({"LOAD", "FINISH", shard, run, "1", "WAIT"}).is_error();
+    site_.crash(server);
+    site_.start(server);
+    site_.run_for_ms(2500, 3000);  // the proxy confirms its topology
+    const std::optional<LoadStatus> status = decode_load_status(ask({"LOAD", "STATUS", shard}).text);
+    const LoadJob* job = status ? find_job(status->jobs, spec.name) : nullptr;
+    if (job == nullptr || !job->is_open() || (job->finish.number != 0) != is_finished)
+      site_.fail(server.name + " has forgotten the job of an export");
+    ask({"LOAD", "END", shard, run, "ABORT"});
+    site_.crash(server);
     settle();
   }
 

@@ -56,7 +56,12 @@ struct Restarted : ClusterWorld {
   void make_old(std::size_t i) {
     server(i).process->files().write(kBackupFile, old_backups.at(server(i).name));
   }
-  void lose_backup(std::size_t i) { server(i).process->files().remove(kBackupFile); }
+  void lose_backup(std::size_t i) {
+    SimFiles& files = server(i).process->files();
+    for (const std::string& name : files.names()) {
+      if (name == kBackupFile || name.ends_with(".previous")) files.remove(name);
+    }
+  }
   // Without any backup the servers, which are stopped, become another cluster; its id.
   Id128 found_anew() {
     for (std::size_t i = 0; i < 3; ++i) lose_backup(i);
