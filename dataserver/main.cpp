@@ -65,10 +65,65 @@ ProxyOptions options_of_proxy(const Flags& flags, const DataServerOptions& of_se
   return options;
 }
 
-GracefulStop::Options stop_options(const Flags& flags, const DataServer& server) {
+// Stops the data server, and the proxy if there is one. The proxy stops first, because it needs the data server
+// to answer what is in flight. But a long script may never be answered. The data server then stops beside the
+// proxy, and deals with the script as it does when it runs alone.
+class StopOrder {
+ public:
+  StopOrder(const World& world, DataServer& server, std::optional<Proxy>& proxy)
+      : world_(world),
+        server_(server),
+        proxy_(proxy),
+        timer_(world.scheduler.make_timer([this] { go_on(); })) {}
+
+  // The proxy goes on serving for `delay`.
+  void start(std::chrono::milliseconds delay, GracefulStop::Done done) {
+    done_ = std::move(done);
+    delay_ends_ = world_.clock.turn_time() + delay;
+    has_proxy_stopped_ = !proxy_;
+    if (proxy_) {
+      proxy_->stop([this] {
+        has_proxy_stopped_ = true;
+        go_on();
+      });
+    }
+    go_on();
+  }
+  // Changes while there is progress. So the data server gets its whole time after the proxy has stopped.
+  std::uint64_t progress() const { return server_.backup_bytes() + (proxy_ && has_proxy_stopped_ ? 1 : 0); }
+
+ private:
+  void go_on() {
+    const bool passes_proxy =
+        server_.has_long_script() && (server_.is_discarding() || world_.clock.turn_time() >= delay_ends_);
+    if (has_server_stopped_ && (has_proxy_stopped_ || passes_proxy)) return done_();
+    timer_->start(limits::kHousekeepingInterval);
+    if ((!has_proxy_stopped_ && !passes_proxy) || std::exchange(is_server_stopping_, true)) return;
+    server_.stop([this] {
+      has_server_stopped_ = true;
+      go_on();
+    });
+  }
+
+  World world_;
+  DataServer& server_;
+  std::optional<Proxy>& proxy_;
+  std::unique_ptr<Timer> timer_;
+  GracefulStop::Done done_;
+  MonoTime delay_ends_{};
+  bool has_proxy_stopped_ = false;
+  bool is_server_stopping_ = false;
+  bool has_server_stopped_ = false;
+};
+
+std::chrono::milliseconds stop_delay_of(const Flags& flags) {
+  return flags.runs_proxy() ? *parse_duration(flags.proxy.stop_delay) : std::chrono::milliseconds(0);
+}
+
+GracefulStop::Options stop_options(const Flags& flags, const StopOrder& order) {
   auto limit = flags.backup.empty() ? limits::kStopTimeout : limits::kStopWithBackupTimeout;
-  if (flags.runs_proxy()) limit += limits::kStopTimeout + *parse_duration(flags.proxy.stop_delay);
-  return {.limit = limit, .progress = [&server] { return server.backup_bytes(); }};
+  limit += stop_delay_of(flags);
+  return {.limit = limit, .progress = [&order] { return order.progress(); }};
 }
 
 Result<void> serve(const Flags& flags) {
@@ -164,11 +219,9 @@ Result<void> serve(const Flags& flags) {
     certificates.reload();
     passwords.reload();
   });
-  // The proxy stops first, because it needs the data server to answer what is in flight.
-  const auto stop_both = [&server, &proxy](const GracefulStop::Done& done) {
-    proxy ? proxy->stop([&server, done] { server.stop(done); }) : server.stop(done);
-  };
-  GracefulStop stop(reactor.loop(), stop_both, stop_options(flags, server));
+  StopOrder order(world, server, proxy);
+  const auto stop_both = [&](const GracefulStop::Done& done) { order.start(stop_delay_of(flags), done); };
+  GracefulStop stop(reactor.loop(), stop_both, stop_options(flags, order));
   server.on_shutdown_request([&stop] { stop.request(); });
 
   reactor.loop().run();

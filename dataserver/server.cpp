@@ -498,6 +498,12 @@ void DataServer::force_new_group(const std::string& confirmation,
 void DataServer::shut_down(const ShutdownOptions& options, const ShutdownDone& done) {
   impl_->request_shutdown(options, done);
 }
+bool DataServer::has_long_script() const {
+  return impl_->shard_.work().is_long();
+}
+bool DataServer::is_discarding() const {
+  return impl_->shutdown_command_.discards();
+}
 bool DataServer::is_lone_replica() const {
   const raft::Core* core = impl_->replica() != nullptr ? impl_->replica()->core() : nullptr;
   return core != nullptr && core->membership().members().size() == 1;

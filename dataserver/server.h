@@ -42,6 +42,10 @@ class DataServer {
   void on_shutdown_request(std::function<void()> callback);
   // Executes a SHUTDOWN that another part of the process has received.
   void shut_down(const ShutdownOptions& options, const ShutdownDone& done);
+  // Whether a script has run for so long that commands are refused.
+  bool has_long_script() const;
+  // Whether SHUTDOWN has told it to save nothing, so that stop() does not wait for such a script.
+  bool is_discarding() const;
   // Whether it is the only replica of a durable shard, so that no other replica waits for its messages.
   bool is_lone_replica() const;
   // Bytes written and read back of the current backup: while this grows, stop() is making progress.

@@ -133,6 +133,35 @@ def shutdown_at_the_proxy_is_the_data_servers():
         assert ask(server.start().wait_serving(), "GET", "k") == b"v"
 
 
+def start_endless_script(server, runner):
+    """Returns when the script is known to take long."""
+    with server.beside(server.data_port).connect("admin") as admin:
+        assert admin.command("CONFIG", "SET", "busy-reply-threshold", 100) == "OK"
+        runner.send_command("EVAL", "redis.call('SET', KEYS[1], 'half') while true do end", 1, "k")
+        eventually(lambda: str(admin.command("GET", "k")).startswith("BUSY"), "the script takes long")
+
+
+@case(variants=KINDS)
+def shutdown_nosave_does_not_wait_for_an_endless_script(flags):
+    with single(*flags, "--stop-delay", "60s") as server, server.connect() as runner, server.connect("admin") as admin:
+        start_endless_script(server, runner)
+        admin.send_command("SHUTDOWN", "NOSAVE")
+        assert server.wait_end() == 0
+
+
+@case(timeout=60, slow=True)
+def a_leader_that_is_stopped_in_an_endless_script_hands_over():
+    with single(*DURABLE) as server, server.connect() as runner:
+        replicas = [dataserver("a", *DURABLE).start() for _ in range(2)]
+        server.list({"name": "a", "replicas": [f"127.0.0.1:{port}" for port in (server.data_port, *(replica.port for replica in replicas))]})
+        server.wait_voters(3)
+        start_endless_script(server, runner)
+        server.stop()
+        eventually(lambda: ask(replicas[0], "EXISTS", "k") == 0, "the others serve, without the script's write", 30)
+        for replica in replicas:
+            replica.stop()
+
+
 @case(timeout=90)
 def it_grows_into_a_cluster_without_a_restart():
     with single(*DURABLE) as server:
