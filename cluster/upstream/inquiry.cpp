@@ -49,7 +49,10 @@ void Inquiry::send_inquiry() {
 
 void Inquiry::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
   if (!reply.is_error()) return finish(reply.bytes);
-  if (reply.bytes.starts_with("-ERR timeout") || reply.bytes.starts_with("-WRONGTYPE")) return finish({});
+  // The shard gives these errors only if it has kept no reply under the stamp.
+  if (reply.bytes.starts_with("-ERR timeout") || reply.bytes.starts_with("-WRONGTYPE") ||
+      is_database_closed(reply))
+    return finish({});
   if (router_.world().clock.turn_time() + limits::kInquiryPause < original_state_.delivery.reply_kept_until)
     return retry_timer_->start(limits::kInquiryPause);
   router_.report_lost_elements(

@@ -73,6 +73,10 @@ inline constexpr std::chrono::milliseconds kLargeRetryTimeMax{100'000};
 inline constexpr std::chrono::milliseconds kPutBackPauseMin{100};
 inline constexpr std::chrono::milliseconds kPutBackPauseMax{30'000};
 inline constexpr int kPutBackRetriesMax = 128;
+// While an export or a restore has closed the key's database, the push is retried at this interval instead, so
+// that the elements are back soon after it opens. An operator gets a day to open it.
+inline constexpr std::chrono::milliseconds kClosedPutBackPause{1000};
+inline constexpr std::chrono::hours kClosedPutBackTimeMax{24};
 // Each event loop may hold this many bytes of popped elements that are waiting to be pushed back, outside
 // --buffer-memory. That is enough for the small jobs of 15,000 workers.
 inline constexpr std::size_t kPutBackBytesMax = 64 * kMiB;
@@ -84,6 +88,11 @@ inline constexpr std::size_t kPutBackScriptBytesMax = kMiB;
 // How long a shard recognises a retry of the command that pushes popped elements back. The shard remembers
 // the pop itself for the same time.
 inline constexpr auto kPutBackKnownFor = kTurnKnownFor;
+// A blocking write that reaches a durable shard later than this is sent back, and so is one whose connection
+// has been silent for this long. Its sender may have given it up, and looks for what it has taken only during
+// kTurnKnownFor minus kPeerSilenceMax.
+inline constexpr std::chrono::milliseconds kTakeArrivesWithin = kWaitPatience;
+static_assert(kTakeArrivesWithin < kTurnKnownFor - kPeerSilenceMax);
 // Repeated log lines about lost elements are summarised after this time, since all clients that one outage
 // affects get their errors within a few seconds. Each remembered line has about 300 bytes.
 inline constexpr std::chrono::seconds kLossRepeatsAfter{10};

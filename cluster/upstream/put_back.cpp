@@ -109,6 +109,10 @@ std::vector<std::string> expiry_after(const std::vector<std::string>& push, std:
 
 }  // namespace
 
+bool is_database_closed(const TypedReply& reply) {
+  return reply.is_error() && code_of_error(text_of_error(reply.bytes)) == "LOADING";
+}
+
 std::vector<std::string> command_to_put_back(std::span<const std::string_view> args, const ReplyValue& reply,
                                              std::uint64_t session) {
   const CommandRow* row = find_command(args).row;
@@ -131,6 +135,7 @@ PutBack::PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient
       database_(popping_client.database),
       session_(popping_client.session),
       command_(std::move(command)),
+      began_at_(router.world().clock.turn_time()),
       retry_timer_(router.world().scheduler.make_timer([this] { send(); })),
       stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
   push_pipeline_.set_tenant(popping_client.tenant);
@@ -184,16 +189,24 @@ void PutBack::restore_expiry() {
 }
 
 bool PutBack::may_retry(const TypedReply& reply) {
+  const MonoTime now = router_.world().clock.turn_time();
+  if (is_database_closed(reply)) {
+    // The shard has looked for the reply to an earlier attempt first, so none was executed.
+    recognised_until_.reset();
+    retries_ = 0;
+    retry_pause_ = limits::kClosedPutBackPause;
+    return now < began_at_ + limits::kClosedPutBackTimeMax;
+  }
   const bool is_unknown = reply.outcome == CommandOutcome::kUnknown;
   if (is_unknown ? !is_stamped_ : !is_temporary_refusal(reply)) return false;
   if (is_unknown && !recognised_until_) recognised_until_ = sent_at_ + limits::kPutBackKnownFor;
   if (!recognised_until_) return true;
   retry_pause_ = limits::kInquiryPause;
-  return router_.world().clock.turn_time() + retry_pause_ + router_.deadline() < *recognised_until_;
+  return now + retry_pause_ + router_.deadline() < *recognised_until_;
 }
 
 bool PutBack::schedule_retry() {
-  if (retries_ == 0) {
+  if (charged_bytes_ == 0) {
     charged_bytes_ = limits::kPutBackOverheadBytes;
     for (const std::string& word : command_) charged_bytes_ += sizeof(std::string) + word.size();
     retried_bytes_ += charged_bytes_;

@@ -66,6 +66,7 @@ class PutBack final : private ReplySink {
   Database database_;
   std::uint64_t session_;             // See PoppingClient.
   std::vector<std::string> command_;  // The command that pushes the elements back.
+  MonoTime began_at_;
   // True once the elements are back. `command_` then only restores the key's expiry.
   bool are_elements_restored_ = false;
   AfterAttempt after_attempt_;
@@ -80,6 +81,9 @@ class PutBack final : private ReplySink {
   int retries_ = 0;
   std::size_t charged_bytes_ = 0;  // This object's contribution to `retried_bytes_`.
 };
+
+// Returns true if a command was refused because an export, a restore or an import has closed its database.
+bool is_database_closed(const TypedReply& reply);
 
 // Returns the command that undoes the pop or move in `args`, or an empty vector if `reply` shows that nothing
 // was taken. The second word of the result is the key. See PoppingClient for `session`.

@@ -14,6 +14,7 @@
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/dispatch/backpressure.h"
 #include "dataserver/dispatch/idle_writes.h"
+#include "dataserver/dispatch/refused_put_backs.h"
 #include "dataserver/load/step_runner.h"
 #include "dataserver/shard/local_shard.h"
 
@@ -58,6 +59,10 @@ class Dispatcher {
     if (!shard_.is_open_to(origin.tenant, call.database)) return {Action::kRefuse, std::string(kOtherTenant)};
     if (shard_.is_shutting_down() && call.row->is_write()) [[unlikely]]
       return {Action::kRefuse, std::string(kShuttingDown)};
+    if (const ShardLoader& loader = shard_.state().loader(); loader.restricts()) [[unlikely]] {
+      const std::string_view error = refused_put_backs_.check(call, loader, clock_.turn_time());
+      if (!error.empty()) return {Action::kRefuse, std::string(error)};
+    }
     // The hooks take the Origin by value, so that the compiler need not store it in memory for other
     // commands.
     if (origin.tracking != 0) on_tracked(call, origin);
@@ -135,6 +140,7 @@ class Dispatcher {
   std::vector<std::uint32_t> key_positions_;  // The storage behind Call::keys.
   ByteBuffer encoded_arguments_;              // The storage behind Call::encoded.
   IdleWrites idle_writes_{shard_};
+  RefusedPutBacks refused_put_backs_;
 };
 
 }  // namespace ringhold

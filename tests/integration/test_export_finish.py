@@ -7,7 +7,7 @@ import threading
 
 from harness import workspace
 from harness.case import case, note
-from harness.cluster import Cluster, durable_standalone, standalone
+from harness.cluster import Cluster, durable_standalone, proxy, standalone
 from harness.exports import MARKER, held_export
 from harness.keyspace import LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fill, plain_keys, send
 from harness.redis_releases import RealRedis
@@ -55,6 +55,31 @@ class Ledgers:
             first, *others = send(server, *(("LRANGE", f"ledger:{client}:{copy}", 0, -1) for copy in range(4)))
             assert all(other == first for other in others), f"a transaction of client {client} is torn"
             assert set(numbers) <= set(map(int, first)), f"transactions of client {client} are lost"
+
+
+@case(timeout=60, slow=True, variants={"durable": lambda: ReplicatedCluster(1, 1), "cache": lambda: Cluster(1)})
+def a_job_that_is_being_put_back_fails_the_export_and_returns(make_cluster):
+    with make_cluster() as cluster, RealRedis() as target, cluster.proxy.connect() as worker:
+        shard = next(iter(cluster.servers.values()))
+        other = proxy(cluster.servers_file, name="other").start()
+        eventually(lambda: ask(other, "DBSIZE") == 0, "the other proxy serves")
+        send(other, *ballast(5))
+        worker.send_command("BRPOP", "jobs", 0)
+        eventually(lambda: b"blocked_clients:1\r\n" in ask(cluster.proxy, "INFO", "clients"), "the worker waits")
+        assert ask(cluster.proxy, "SET", "key", 1) == "OK"  # by now, the shard has the waiting command
+        cluster.proxy.pause()
+        assert ask(shard, "LPUSH", "jobs", "job") == 1
+        eventually(lambda: ask(shard, "EXISTS", "jobs") == 0, "the job is taken")
+        worker.close()
+        with held_export(other, target, "--finish", "--yes") as (export, relay):
+            cluster.proxy.resume()
+            eventually(lambda: b"errorstat_LOADING" in ask(shard, "INFO", "errorstats"), "the shard refuses to take the job back")
+            relay.release()
+            expect_words(export.report(1)["error"], "lacks an element")
+        done(other, "export", "--abort")
+        eventually(lambda: ask(other, "LRANGE", "jobs", 0, -1) == [b"job"], "the job is back")
+        assert "may be lost" not in cluster.proxy.log()
+        other.stop()
 
 
 @case(timeout=120, variants={"durable": lambda: ReplicatedCluster(1, 3), "caches": lambda: Cluster(3)})
