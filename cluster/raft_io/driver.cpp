@@ -263,15 +263,18 @@ void Driver::arm_timer() {
 // This process may have been busy or stopped, and messages that wait in its sockets must not be mistaken for
 // silence. So the core judges by the timer's previous firing, and is asked again if that settles nothing.
 void Driver::on_timer() {
+  constexpr std::chrono::milliseconds kListenAfterPauseTime{250};
   // A slow turn can run the timer twice, and no socket has been read in between.
   const MonoTime turn = world_.clock.turn_time();
   if (turn <= fired_at_ && turn < world_.clock.now()) return timer_->start(limits::kListenAgainTime);
-  const MonoTime read_until = std::exchange(fired_at_, world_.clock.now());
+  // The other replicas may have stood still together with this one. They get time to say that they are back.
+  if (pauses_.check() || !pauses_.has_resumed_within(kListenAfterPauseTime)) read_until_ = fired_at_;
+  fired_at_ = world_.clock.now();
   const Guard::Watch life = guard_.watch();
   watch_disk();
   if (life.expired() || faulty_) return;
   if (core_->next_deadline() > fired_at_) return arm_timer();
-  feed(raft::Tick{read_until});
+  feed(raft::Tick{read_until_});
   if (!life.expired() && !faulty_ && core_->next_deadline() <= fired_at_)
     timer_->start(limits::kListenAgainTime);
 }

@@ -39,6 +39,7 @@
 #include "cluster/raft_io/transport.h"
 #include "common/base/guard.h"
 #include "common/base/memory_limits.h"
+#include "common/reactor/pause_watch.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 
@@ -364,7 +365,9 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::multimap<raft::LogIndex, std::function<void(bool)>> reads_to_apply_;
   std::uint64_t next_read_ = 1;
   MonoTime timer_due_;
-  MonoTime fired_at_;  // when the timer fired last: sockets have been read since
+  MonoTime fired_at_;    // when the timer fired last: sockets have been read since
+  MonoTime read_until_;  // the time up to which silence counts against other replicas
+  PauseWatch pauses_{world_.clock};
   std::pair<raft::Term, std::optional<raft::ReplicaId>> signalled_;  // term and leader in the busy signals
   std::uint64_t asked_ = 0;                                          // the last request to the log
   std::uint64_t persisted_ = 0;

@@ -3,6 +3,7 @@
 //
 //   the client has gone ─────────▶ the wait is ended ──┬─ nil ─▶ done
 //   the client has got UNCERTAIN ─▶ Inquiry ───────────┤
+//   a copy may still arrive ─────▶ Inquiry ───────────┤
 //   the reply cannot be written ───────────────────────┴─ elements ─▶ PutBack
 //
 // Owned by the Router.

@@ -33,6 +33,8 @@ struct Delivery {
   // Identifies the shard or cache process that stores the reply to a pop or move. See
   // ShardUpstream::reply_keeper().
   std::uint64_t reply_keeper = 0;
+  // The id of the link whose connection last broke under a blocking command, or 0.
+  std::uint64_t lost_link = 0;
   // What has happened to a script at the leaders that it was sent to.
   ScriptAttempts script = {};
   int retries = 0;  // The number of times that the request has been retried.
@@ -51,6 +53,9 @@ struct Delivery {
   bool takes_elements = false;  // True for a blocking pop or move.
   bool is_inquiry = false;      // True if the request only asks for the reply to an earlier pop or move.
   bool is_client_gone = false;  // True if the client has disconnected. Set only if `takes_elements` is true.
+  // True if a blocking write was retried on another link than `lost_link`. The server then has not dropped the
+  // broken connection, which may still deliver a copy.
+  bool has_stray_copy = false;
 
   // Records that the reply to a pop or move may have been lost, and estimates how long the shard still stores
   // that reply. The shard may have popped the element as early as the moment when the link fell silent.

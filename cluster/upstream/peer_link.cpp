@@ -41,6 +41,11 @@ PeerLink::PeerLink(World world, PeerLinkOptions options, TopologyHolder& topolog
   spread > 0 ? timer_->start(std::chrono::milliseconds(world_.rng.next() % spread)) : connect();
 }
 
+void PeerLink::succeed(const PeerLink& earlier) {
+  link_ = earlier.link_;
+  generation_ += earlier.generation_;
+}
+
 void PeerLink::connect_now() {
   INVARIANT(is_delayed());
   timer_->stop();
@@ -91,6 +96,7 @@ void PeerLink::on_connected() {
 
 void PeerLink::on_timer() {
   const MonoTime now = world_.clock.turn_time();
+  pauses_.check();
   // This process or its machine was paused: messages from the server may be waiting to be read.
   if (now - std::exchange(looked_at_, now) > limits::kPeerSilenceMax / 2) heard_at_ = now;
   if (state_ == State::kDown || is_delayed()) {
@@ -249,7 +255,8 @@ Result<void> PeerLink::handle(const Frame& frame) {
       // A pong that has queued shows an old time, by which new commands would be too late from the start.
       const MonoTime now = world_.clock.turn_time();
       const UnixMs delay_max = lag_.is_lagging(now) ? lag_.pong_delay_max().count() : 0;
-      note_log_time(pong.log_time + std::clamp<UnixMs>(log_time() - pong.log_time, 0, delay_max));
+      const UnixMs delay = std::max<UnixMs>(log_time() - pong.log_time, 0);
+      note_log_time(pong.log_time + (was_paused_lately() ? delay : std::min(delay, delay_max)));
       lag_.record_pong(now);
       topology_.sightings().record(pong.site.sightings, now);
       // One that has come since the last ping may be on its way there by another link.

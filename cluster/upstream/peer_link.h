@@ -21,6 +21,7 @@
 #include "cluster/peer/reply_frames.h"
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/link_lag.h"
+#include "common/reactor/pause_watch.h"
 #include "common/reactor/world.h"
 #include "common/wire/frame.h"
 
@@ -73,6 +74,11 @@ class PeerLink final : private StreamHandler {
  public:
   PeerLink(World world, PeerLinkOptions options, TopologyHolder& topology, PeerLinkHandler& handler);
 
+  // Takes the id of a link that is being retired, so that the server drops that link's connection when this
+  // one says Hello. Call it in the callback that has constructed this link.
+  void succeed(const PeerLink& earlier);
+  std::uint64_t id() const { return link_; }
+
   const Address& address() const { return options_.address; }
   bool up() const { return state_ == State::kUp; }
   // Why the link is not up; "connecting" until the first attempt has ended.
@@ -96,6 +102,8 @@ class PeerLink final : private StreamHandler {
   bool is_busy() const { return is_busy_; }
   // Whether it has sent Busy within limits::kBusyRemembered.
   bool was_busy_lately() const { return up() && world_.clock.turn_time() < busy_until_; }
+  // Whether this process has stood still a moment ago, so that silence and lateness say nothing about the server.
+  bool was_paused_lately() const { return pauses_.has_resumed_within(limits::kTransferPatience); }
   // What it refuses: see PongMessage.
   bool refuses_keys() const { return refuses_keys_; }
   bool refuses_data() const { return refuses_data_; }
@@ -206,6 +214,7 @@ class PeerLink final : private StreamHandler {
   bool refuses_keys_ = false;
   bool refuses_data_ = false;
   LinkLag lag_;
+  PauseWatch pauses_{world_.clock};
   MonoTime heard_at_{};
   MonoTime looked_at_{};           // when silence was last checked
   std::size_t unsent_before_ = 0;  // at the last ping

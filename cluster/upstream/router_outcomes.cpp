@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
+#include "common/command/wait_time.h"
 #include "common/resp/memory_errors.h"
 
 namespace ringhold {
@@ -266,6 +267,13 @@ void Router::on_answer(UpstreamRequest& request, const TypedReply& reply) {
   if (reply.error == ErrorKind::kUnknownCommand && request.row->has(kAcrossShards))
     return fail(request, kCrossSlotUntilUpgrade);
   if (request.may_wait()) acknowledge_wakeup(request, reply.bytes);
+  // These answers leave no record. An inquiry uses the stamp up, so that the other copy can take nothing.
+  if (request.delivery.has_stray_copy && !request.delivery.is_inquiry &&
+      (is_nothing(reply.bytes) || reply.error == ErrorKind::kBuffersFull) &&
+      !broken("stray-copy-forgotten")) {
+    abandoned_waits_.inquire(request);
+    request.origin.sender->end_wait_session();
+  }
   complete(request, reply);
 }
 

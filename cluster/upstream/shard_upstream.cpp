@@ -211,6 +211,13 @@ bool ShardUpstream::has_lagged_within(std::chrono::microseconds time) const {
   return world_.clock.turn_time() < (all != nullptr ? all->lagged_at(shard_.name) : lagged_at_) + time;
 }
 
+// The lanes get new links after a failover, but the watchers stay.
+bool ShardUpstream::was_paused_lately() const {
+  if (broken("pause-counts")) return false;
+  return lanes_.front().link->was_paused_lately() ||
+         std::ranges::any_of(watchers_, [](const auto& watcher) { return watcher->was_paused_lately(); });
+}
+
 // The router finds the request under its old deadline, and then enters the new one.
 void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
   const auto extra = request.time_after_late_attempt();
@@ -222,7 +229,9 @@ void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& reque
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
   if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.total_late_ms += ms;
-  if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request) && !is_network_full()) return;
+  if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request) && !is_network_full() &&
+      !was_paused_lately())
+    return;
   // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
   if (!request.may_wait() && request.row->id != CommandId::kTransactStep) {
     request.delivery.late_ms = ms;
@@ -272,7 +281,7 @@ bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
   const bool may_be_running = (runs_scripts(*request.row) || link.is_busy()) &&
                               world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
   const bool is_in_flight = request.place == RequestPlace::kInFlight;
-  if (is_busy() || (is_in_flight && may_be_running)) return true;
+  if (is_busy() || was_paused_lately() || (is_in_flight && may_be_running)) return true;
   if (request.place == RequestPlace::kParked) return is_open(lane) && is_network_full();
   if (!is_in_flight && request.place != RequestPlace::kBlocked) return false;
   if (link.receiving() || is_queue_moving(lane, request)) return true;
@@ -363,7 +372,8 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
 // except blocking commands.
 void ShardUpstream::refuse_if_long_closed(Lane& lane) {
   if (lane.refusing || is_open(lane)) return;
-  if (world_.clock.turn_time() - lane.closed_since < options_.deadline || is_busy()) return;
+  if (world_.clock.turn_time() - lane.closed_since < options_.deadline || is_busy() || was_paused_lately())
+    return;
   lane.refusing = true;
   while (lane.patient < lane.parked.size()) {
     if (lane.parked[lane.patient]->may_wait()) {
@@ -476,6 +486,10 @@ void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, Comma
     message.session = request.stamp.session;
     message.sequence = request.stamp.sequence;
   }
+  if (keeper == kKeptByLog && lane.link->peer_level() >= kLevelOfFinalAnswers)
+    message.deadline = lane.link->log_time() + (limits::kTakeArrivesWithin + request.transfer_time()).count();
+  if (keeper == kKeptByLog && delivery.lost_link != 0 && delivery.lost_link != lane.link->id())
+    delivery.has_stray_copy = true;
   const bool is_kept = keeper == std::exchange(delivery.reply_keeper, keeper) && keeper != kKeptByNobody &&
                        world_.clock.turn_time() <= delivery.reply_kept_until;
   if (delivery.reply_kept_until == MonoTime() || is_kept) return;
@@ -585,7 +599,10 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
     if (request != nullptr && request->is_run()) take_apart(*request);  // which replaces it
     if (request != nullptr) lost.push_back(request);
   }
-  for (UpstreamRequest* request : lost) detach(*request);
+  for (UpstreamRequest* request : lost) {
+    detach(*request);
+    if (request->may_wait() && !unexecuted) request->delivery.lost_link = lane.link->id();
+  }
   lane.first_number += lane.in_flight.size();
   lane.in_flight.clear();
   lane.window.advance_to(lane.first_number);

@@ -228,6 +228,8 @@ class ShardUpstream final : private PeerLinkHandler {
   bool has_lagged_within(std::chrono::microseconds time) const;
   // A lagging link's neighbours may be silent for as long as any link may.
   bool is_network_full() const override { return has_lagged_within(limits::kPeerSilenceMax); }
+  // Whether this process has just stood still. That time does not count against the shard.
+  bool was_paused_lately() const;
   void renew_deadline(UpstreamRequest& request) const;
   // Gives the request and the parked ones more time if a queue has made it too late.
   void record_late_attempt(const Lane& lane, UpstreamRequest& request) const;
@@ -240,7 +242,8 @@ class ShardUpstream final : private PeerLinkHandler {
   void write(Lane& lane, UpstreamRequest& request);
   // Who can repeat the reply to a blocking command that is sent on this lane.
   std::uint64_t reply_keeper(const Lane& lane) const;
-  // Gives a cache the stamp of a blocking write, and reports if an earlier attempt's reply is out of reach.
+  // Gives a cache the stamp of a blocking write, and a durable shard the time by which it must arrive. Reports
+  // if an earlier attempt's reply is out of reach.
   void stamp_take(const Lane& lane, UpstreamRequest& request, CommandMessage& message);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
   void send_parked(Lane& lane, bool renews_deadlines = false);

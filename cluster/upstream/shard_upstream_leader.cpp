@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/topology/server_address.h"
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 
@@ -85,7 +86,10 @@ void ShardUpstream::connect_lanes(std::optional<Address> via, const std::string&
     // A leader that hangs keeps its links.
     if (!lane.in_flight.empty() && lane.in_flight.front() != nullptr)
       note_silence(lane.in_flight.front()->attempt.sent_at);
-    retire(std::exchange(lane.link, make_link(lane)));
+    // The old connection may still deliver its commands, long after their retries have been answered.
+    std::unique_ptr<PeerLink> successor = make_link(lane);
+    if (!broken("detour-keeps-old-copy")) successor->succeed(*lane.link);
+    retire(std::exchange(lane.link, std::move(successor)));
     note_open(lane);
   }
   for (Lane& lane : lanes_) lose(lane, /*unexecuted=*/false, reason);
@@ -113,7 +117,8 @@ void ShardUpstream::on_link_pong(PeerLink& link, const PongMessage& pong) {
   const PeerLink* straight = watcher_of(leader_);
   const bool is_blocked = lanes_.front().link->heard_at() < silent_since &&
                           (straight == nullptr || straight->heard_at() < silent_since);
-  if (!is_blocked || has_lagged_within(limits::kDetourAfter) || link.leadership().leader != leader_.text())
+  if (!is_blocked || has_lagged_within(limits::kDetourAfter) || was_paused_lately() ||
+      link.leadership().leader != leader_.text())
     return;
   log::info("{} does not answer this process, but answers {}: relaying commands through that replica",
             describe(), link.address().text());

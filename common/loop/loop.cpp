@@ -5,6 +5,8 @@
 
 #include "common/base/check.h"
 #include "common/loop/uv_timer.h"
+#include "common/reactor/beat.h"
+#include "common/reactor/pause_watch.h"
 
 namespace ringhold {
 
@@ -35,6 +37,13 @@ Loop::Loop() {
   // wait is a new turn with a new time.
   uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) { loop_of(prepare).end_turn(); });
   uv_check_start(&check_, [](uv_check_t* check) { loop_of(check).end_turn(); });
+  pulse_ = std::make_unique<UvTimer>(*this, [this] { schedule_pulse(); });
+  schedule_pulse();
+}
+
+// A server has other work at the same beat, so this does not wake it more often.
+void Loop::schedule_pulse() {
+  pulse_->start(until_beat(now(), limits::kPingInterval));
 }
 
 Loop::~Loop() {
@@ -42,6 +51,7 @@ Loop::~Loop() {
   drop_tasks();
   flush_hook_ = nullptr;
   long_turn_hook_ = nullptr;
+  pulse_.reset();
   close_handles();
   // Requests to the disk are waited for, also if somebody has said stop() to a loop that was not running.
   while (uv_run(&uv_, UV_RUN_DEFAULT) != 0) {
@@ -80,6 +90,7 @@ void Loop::refresh() const {
   turn_time_ = MonoTime(read_clock(CLOCK_BOOTTIME));
   wall_ms_ = std::chrono::duration_cast<std::chrono::milliseconds>(read_clock(CLOCK_REALTIME)).count();
   stale_ = false;
+  if (turn_time_ - limits::kPausedAfter >= turn_ended_at_) busy_time_ += turn_time_ - turn_ended_at_;
   turn_began_.store(turn_time_.time_since_epoch().count(), std::memory_order_relaxed);
 }
 
@@ -88,7 +99,8 @@ void Loop::end_turn() {
   flush();
   if (std::exchange(stale_, true)) return;
   turn_began_.store(0, std::memory_order_relaxed);
-  const auto took = now() - turn_time_;
+  turn_ended_at_ = now();
+  const auto took = turn_ended_at_ - turn_time_;
   if (took < limits::kBusyAfter) return;
   busy_time_ += took;
   if (!long_turn_hook_) return;

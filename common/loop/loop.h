@@ -46,6 +46,7 @@ class Loop final : public Clock, public Scheduler {
   MonoTime turn_time() const override;
   MonoTime now() const override;
   MonoTime tick() const override;
+  // Includes the time for which the process stood still between two turns: see PauseWatch.
   std::chrono::microseconds busy_time() const override { return busy_time_; }
   UnixMs wall_ms() const override;
   // When the present turn began; nullopt while the loop waits for the kernel.
@@ -81,6 +82,7 @@ class Loop final : public Clock, public Scheduler {
     if (!deferred_.empty() || !to_destroy_.empty()) drain();
   }
   void refresh() const;
+  void schedule_pulse();
   void drain();
   void run_posted();
   void flush();
@@ -98,7 +100,9 @@ class Loop final : public Clock, public Scheduler {
   mutable MonoTime turn_time_{};
   mutable UnixMs wall_ms_ = 0;
   mutable std::atomic<MonoTime::rep> turn_began_{0};  // turn_time_ for other threads; 0 between turns
-  std::chrono::microseconds busy_time_{0};
+  mutable std::chrono::microseconds busy_time_{0};
+  MonoTime turn_ended_at_ = MonoTime::max();
+  std::unique_ptr<Timer> pulse_;  // causes regular turns, so that a pause shows as a gap between two
 
   std::vector<std::function<void()>> deferred_;
   std::vector<std::function<void()>> at_turn_end_;

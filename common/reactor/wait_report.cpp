@@ -39,7 +39,7 @@ void WaitReport::add_busy_time() {
   const auto before = std::exchange(busy_time_, clock_.busy_time());
   if (!before) return;
   add(WaitName("busy"), clock_.turn_time() - (*busy_time_ - *before),
-      "the process was working without a break, and answered nobody");
+      "the process was working without a break, or was paused, and answered nobody");
 }
 
 std::vector<LongWait> WaitReport::take() {

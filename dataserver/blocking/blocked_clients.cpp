@@ -581,7 +581,7 @@ void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) 
     finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
 }
 
-std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
+std::size_t BlockedClients::send_back(const HeldRequestHandler& handler) {
   std::size_t woken = 0;
   for (auto next = client_by_request_.lower_bound({&handler, 0});
        next != client_by_request_.end() && next->first.first == &handler;) {
@@ -592,6 +592,11 @@ std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
       finish(id, ReplyStatus::kNotLeader, {});
     }
   }
+  return woken;
+}
+
+std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
+  const std::size_t woken = send_back(handler);
   const auto is_own = [&handler](const Outcome& outcome) { return outcome.handler == &handler; };
   std::erase_if(outcomes_, [&](const Outcome& outcome) {
     return is_own(outcome) && outcome.status != ReplyStatus::kDone;

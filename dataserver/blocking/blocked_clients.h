@@ -59,6 +59,9 @@ class BlockedClients final : public HeldRequests,
   // Ends the wait with a nil reply, unless an element is already being taken for the client.
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
+  // Returns the commands of one connection to their sender, except those for which a pop is in progress.
+  // Returns the number of those.
+  std::size_t send_back(const HeldRequestHandler& handler);
   // Drops the clients of one connection, except those for which a pop is in progress. Returns the number of
   // clients that will still get a callback.
   std::size_t release(const HeldRequestHandler& handler);

@@ -1,6 +1,8 @@
 // The part of PeerSession that takes a command from its frame to its reply.
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "cluster/upstream/request.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
@@ -56,6 +58,9 @@ ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
 // `row` is null if the command is unknown.
 void PeerSession::handle_command(const PeerCommand& command, const CommandRow* row) {
   const CommandMessage& message = command.message;
+  if (row != nullptr && row->has(kBlocking) && !row->is_read_only() && message.term != 0 &&
+      message.deadline != 0) [[unlikely]]
+    return handle_blocking_write(command, *row);
   // If the sender has an older topology, send the new topology before any refusal.
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
@@ -71,6 +76,14 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
       [[unlikely]]
     return;
   if (call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) dispatch(message, call);
+}
+
+// A sender that is still there retries after kNotLeader, even if its client's timeout has passed.
+void PeerSession::handle_blocking_write(PeerCommand command, const CommandRow& row) {
+  const bool is_late = std::exchange(command.message.deadline, 0) < shard_.log_time();
+  if (is_late && !broken("old-pop-accepted"))
+    return write_reply(command.message.request, ReplyStatus::kNotLeader);
+  handle_command(command, &row);
 }
 
 [[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/limits.h"
+#include "common/base/bug.h"
 #include "common/base/log.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/pubsub/channel_registry.h"
@@ -37,6 +39,11 @@ PeerSession::~PeerSession() {
 void PeerSession::on_input() {
   peer_.load.record_input();
   received_at_ = world_.clock.listening_time();
+  // After a long silence, the input may be as old, and does not show that the peer still waits.
+  const MonoTime now = world_.clock.turn_time();
+  if (std::exchange(waits_valid_until_, now + limits::kTakeArrivesWithin) <= now &&
+      !broken("old-pop-accepted"))
+    parts_.blocked.send_back(*this);
   resume();
 }
 
@@ -192,7 +199,8 @@ void PeerSession::invalidate(std::string_view keys) {
 }
 
 bool PeerSession::is_alive() const {
-  return world_.clock.listening_time() - received_at_ < limits::kPeerSilenceMax;
+  return peer_.is_open() && world_.clock.listening_time() - received_at_ < limits::kPeerSilenceMax &&
+         world_.clock.turn_time() < waits_valid_until_;
 }
 
 // --- closing ---

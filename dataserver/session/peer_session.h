@@ -120,6 +120,8 @@ class PeerSession final : private StreamHandler,
     return {message.tenant, message.tracking, message.client, peer_.client.id, peer_.client.address};
   }
   void handle_command(const PeerCommand& command, const CommandRow* row);
+  // Handles a blocking write to a durable shard. Its deadline limits only when the command may arrive.
+  void handle_blocking_write(PeerCommand command, const CommandRow& row);
   // `is_late` is true if the command has timed out waiting for a lock. `is_announced` is true if the sender
   // has already received kWaits.
   void dispatch(const CommandMessage& message, Call& call, bool is_late = false, bool is_announced = false);
@@ -215,6 +217,9 @@ class PeerSession final : private StreamHandler,
   std::unique_ptr<Timer> busy_timer_;  // Null until a command has had to wait for a script.
   // When input last arrived, measured by Clock::listening_time.
   MonoTime received_at_{};
+  // Unless more input arrives, the peer may have given up its blocked commands by this time. It is measured by
+  // Clock::turn_time, because the peer's time goes on while this process stands still.
+  MonoTime waits_valid_until_{};
   // True while the session has used up its time slice, and waits for a later event-loop turn (TurnShare).
   bool awaits_time_slice_ = false;
   // True if take() has handed the memory of the current frame to a new owner.

@@ -17,7 +17,9 @@
 #include "tests/sim/clients/scenarios.h"
 #include "tests/sim/load/resp_client.h"
 #include "tests/sim/scenario/deposed_leader_drill.h"
+#include "tests/sim/scenario/late_copy_drill.h"
 #include "tests/sim/scenario/leaving_worker_drill.h"
+#include "tests/sim/scenario/pause_drill.h"
 #include "tests/sim/scenario/retry_drill.h"
 
 namespace ringhold::sim {
@@ -395,7 +397,12 @@ class OutageDrill {
 
   void run_calm_drills() {
     for (SimServer& server : site_.cluster().servers()) server.process->files().faults().slow = {};
-    for (const auto drill : {run_leaving_worker_drill, run_retry_drill, run_deposed_leader_drill}) {
+    const auto run_late_copy = [this](SimWorld& world, SimCluster& cluster) {
+      run_late_copy_drill(world, cluster, site_.editor());
+    };
+    const std::function<void(SimWorld&, SimCluster&)> drills[] = {
+        run_leaving_worker_drill, run_retry_drill, run_deposed_leader_drill, run_pause_drill, run_late_copy};
+    for (const auto& drill : drills) {
       site_.run_for_ms(1000, 1000);
       site_.settle();
       if (site_.going()) drill(site_.world(), site_.cluster());

@@ -61,6 +61,8 @@ class SimLoop final : public Clock, public Scheduler {
     blocked_ += time;
   }
   std::chrono::microseconds blocked() const { return blocked_; }
+  // Its process has stood still for that time, and the loop has noticed.
+  void add_busy_time(std::chrono::microseconds time) { busy_time_ += time; }
   // The stream has something to send at the end of this turn.
   void flush_later(SimStream& stream);
   void signal_when_busy(SimStream& stream) { signalling_.push_back(&stream); }
