@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <string>
+#include <vector>
 
 #include "client/modes/batch_mode.h"
 #include "client/modes/bigkeys_mode.h"
@@ -206,5 +208,9 @@ int run(int argc, char** argv) {
 }  // namespace ringhold::client
 
 int main(int argc, char** argv) {
-  return ringhold::client::run(argc, argv);
+  std::vector<std::string> words(argv, argv + argc);
+  ringhold::hide_passwords(argc, argv);
+  std::vector<char*> copies(words.size() + 1);
+  std::ranges::transform(words, copies.begin(), [](std::string& word) { return word.data(); });
+  return ringhold::client::run(argc, copies.data());
 }

@@ -176,16 +176,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Database {{ $labels.database }} of tenant {{ $labels.tenant }} is at its quota, and refuses writes.
-          description: Have the tenant delete keys, or give it more memory or an eviction policy with `ringhold tenant set`.
+          description: "`ringhold status --check` names the tenant. Have it delete keys, or give it more memory or an eviction policy with `ringhold tenant set`."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#tenants
 
       - alert: RingholdLargeKeyCopied
-        expr: max by (job, key) (ringhold_copied_key_bytes) > 0
+        expr: max by (job, shard) (ringhold_copied_key_bytes) > 0
         for: 6m
         labels: {severity: warning}
         annotations:
-          summary: Commands on keys of several slots copy the key {{ $labels.key }} each time. They get slower as it grows, and fail at 64 MB.
-          description: Give the keys of these commands or scripts one hash tag, or move their program to a database from 1 to 15.
+          summary: Commands on keys of several slots copy a large key each time, at shard {{ $labels.shard }}. They get slower as it grows, and fail at 64 MB.
+          description: "`ringhold status` names the key. Give the keys of these commands or scripts one hash tag, or move their program to a database from 1 to 15."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/databases#keys-of-several-shards
 
       # --- Edits of the cluster ---

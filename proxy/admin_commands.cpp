@@ -220,6 +220,7 @@ void ProxyAdminCommands::ask_for_status(const DeferredCommand& deferred) {
     auto whole = std::make_shared<ClusterStatus>(status);
     whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
                                      worker_.world().clock.turn_time());
+    if (client_.login == Login::kHealthPort) hide_tenant_names(whole->tenants);
     whole->missing_users = still_left_out(status.shards, worker_.users().users());
     answer_status({deferred.row, deferred.args, deferred.ticket, std::move(whole)});
     replies_.release();

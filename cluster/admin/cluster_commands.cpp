@@ -215,7 +215,9 @@ void status(ClusterCommandContext& context) {
   context.reply.bulk(cluster_status_json(context.status()));
 }
 
+// A data server answers the form with USERS itself.
 void encoded_topology(ClusterCommandContext& context) {
+  if (context.args.size() > 2) return context.reply.error("ERR syntax error");
   context.topology == nullptr ? context.reply.null() : context.reply.bulk(encode_topology(*context.topology));
 }
 

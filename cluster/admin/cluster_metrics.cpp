@@ -49,8 +49,7 @@ void write_copied_keys(MetricsWriter& out, const ClusterStatus& status) {
       if (!std::exchange(has_family, true))
         out.family("ringhold_copied_key_bytes", Kind::kGauge,
                    "A large key that commands on several slots copy.");
-      const CopiedKey& key = replica.usage->process.copied;
-      out.sample({{"shard", shard.name}, {"key", key.name}}, static_cast<double>(key.bytes));
+      out.sample({{"shard", shard.name}}, static_cast<double>(replica.usage->process.copied.bytes));
       break;
     }
   }

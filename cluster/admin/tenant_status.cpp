@@ -59,6 +59,11 @@ std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topo
   return all;
 }
 
+void hide_tenant_names(std::vector<TenantStatus>& tenants) {
+  std::erase_if(tenants, [](const TenantStatus& one) { return !one.tenant.home().is_whole(); });
+  for (TenantStatus& one : tenants) one.tenant.name = '#' + std::to_string(one.tenant.home().number);
+}
+
 void write_tenant_use_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants) {
   if (tenants.empty()) return;
   out.family("ringhold_tenant_clients", MetricsWriter::Kind::kGauge,

@@ -34,6 +34,9 @@ struct TenantStatus {
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
                                           const std::vector<ShardStatus>& shards, MonoTime now);
 
+// For a client that has not logged in, replaces each tenant's name by '#' and the internal number of its database 0.
+void hide_tenant_names(std::vector<TenantStatus>& tenants);
+
 // The first function writes the tenants' clients and commands at this process. The second writes their keys
 // and memory in the whole cluster. Neither writes anything if there are no tenants.
 void write_tenant_use_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants);

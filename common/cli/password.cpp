@@ -11,10 +11,13 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <span>
 
 #include "common/base/json_text.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/base/password_text.h"
+#include "common/base/text.h"
 #include "common/base/text_file.h"
 
 namespace ringhold {
@@ -130,9 +133,35 @@ Result<std::string> read_password_file(const std::string& path) {
   auto line = read_saved_line(file.get());
   if (!line) return Error{fmt::format("{}: {}", path, line.error().message)};
   if (line->empty()) return Error{fmt::format("{}: there is no password in its first line", path)};
-  if (line->ends_with(' ') || line->ends_with('\t'))
-    log::warn("{}: the password ends with a blank, which is a part of it", path);
+  // This file has no other way to write such a password. If the line is a mistake, the login fails.
+  const std::string_view why =
+      line->starts_with("# ") ? "looks like a comment" : why_password_is_doubtful(*line);
+  if (!why.empty())
+    log::warn("{}: line 1: the password {}; the whole line is sent as the password", path, why);
   return line;
+}
+
+void hide_passwords(int argc, char** argv) {
+  std::size_t secret_words = 0;  // The number of following words that may be a password.
+  for (char* const word : std::span(argv, static_cast<std::size_t>(argc))) {
+    const std::string text = to_lower(word);
+    const auto hide = [&](std::size_t from, std::size_t to) { std::fill(word + from, word + to, '*'); };
+    const std::size_t scheme = text.find("://");
+    const std::size_t at = text.rfind('@');
+    if (secret_words > 0) {
+      --secret_words;
+      hide(0, text.size());
+    }
+    if (scheme != std::string::npos && at != std::string::npos && at > scheme) hide(scheme + 3, at);
+    for (const std::string_view start : {"--pass=", "-a", ">", "<"}) {
+      if (text.starts_with(start)) hide(start.size(), text.size());
+    }
+    // Short options may be joined, as in -ca.
+    const bool ends_with_a = text.starts_with('-') && !text.starts_with("--") && text.ends_with('a');
+    if (ends_with_a || text == "--pass" || text == "requirepass" || text == "masterauth")
+      secret_words = std::max<std::size_t>(secret_words, 1);
+    if (text == "auth" || text == "auth2") secret_words = 2;
+  }
 }
 
 Result<std::string> prompt_password(const std::string& prompt) {

@@ -1,5 +1,4 @@
-// Reads the client's password from a file or the terminal. Passwords are never taken from the command line,
-// because every user of the machine can read that.
+// Reads the client's password from a file or the terminal, and hides the passwords of a command line.
 #pragma once
 
 #include <string>
@@ -16,6 +15,10 @@ inline bool is_open_to_others(unsigned mode) {
 
 // Returns the first line of the file at `path`, converted to UTF-8. Fails if other users can read the file.
 Result<std::string> read_password_file(const std::string& path);
+
+// Overwrites the passwords among a program's arguments, which every user of the machine can read: those of URLs, of
+// -a and --pass, and of commands such as AUTH and ACL SETUSER. Copy the arguments first.
+void hide_passwords(int argc, char** argv);
 
 // Asks for a password on the terminal, with echo turned off.
 Result<std::string> prompt_password(const std::string& prompt);

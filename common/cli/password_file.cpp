@@ -30,7 +30,6 @@ Result<std::string> read_password_text(const std::string& path) {
 Result<std::shared_ptr<const Authenticator>> parse_passwords(const std::string& path, std::string_view text) {
   auto parsed = Authenticator::parse(text);
   if (!parsed) return Error{fmt::format("--password-file: {}: {}", path, parsed.error().message)};
-  for (const std::string& remark : parsed->remarks()) log::warn("--password-file: {}: {}", path, remark);
   return std::shared_ptr<const Authenticator>(std::make_shared<Authenticator>(std::move(*parsed)));
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/json_text.h"
+#include "common/base/password_text.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
 
@@ -91,6 +92,10 @@ Result<Authenticator::User> Authenticator::with_password(User user, std::string_
     user.hash = *hash;
     return user;
   }
+  if (const std::string_view why = why_password_is_doubtful(password); !why.empty()) {
+    return Error{fmt::format(
+        "the password {}; remove that, or write the password as sha256$SALT$HEX if it is a part of it", why)};
+  }
   if (password.starts_with(kHashForm))
     return Error{"write a hashed password as sha256$SALT$HEX, where HEX is 64 hex digits"};
   user.hash = salted_hash({}, password);
@@ -112,11 +117,6 @@ Result<Authenticator> Authenticator::parse(std::string_view bytes) {
     Result<User> user = parse_line(line);
     if (!user) return error_at(number, "{}", user.error().message);
     if (authenticator.has_user(user->name)) return error_at(number, "user '{}' is listed twice", user->name);
-    if (user->salt.empty() && (line.back() == ' ' || line.back() == '\t')) {
-      authenticator.remarks_.push_back(
-          fmt::format("line {}: the password of '{}' ends with a blank, which is taken as a part of it",
-                      number, user->name));
-    }
     users->push_back(std::move(*user));
   }
   return authenticator;
@@ -131,6 +131,7 @@ void Authenticator::replace_users(const Authenticator& other) {
   Users users = other.current();
   const std::scoped_lock lock(guarded_->mutex);
   guarded_->users = std::move(users);
+  ++guarded_->version;
 }
 
 std::vector<std::pair<std::string, Role>> Authenticator::users() const {
@@ -140,9 +141,10 @@ std::vector<std::pair<std::string, Role>> Authenticator::users() const {
   return users;
 }
 
-bool Authenticator::has_user(std::string_view name) const {
+std::optional<Role> Authenticator::role_of(std::string_view name) const {
   const Users users = current();
-  return std::any_of(users->begin(), users->end(), [name](const User& user) { return user.name == name; });
+  const auto found = std::ranges::find(*users, name, &User::name);
+  return found != users->end() ? std::optional(found->role) : std::nullopt;
 }
 
 std::optional<Role> Authenticator::check(std::string_view user, std::string_view password) const {

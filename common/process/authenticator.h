@@ -2,6 +2,8 @@
 #pragma once
 
 #include <array>
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -27,13 +29,13 @@ class Authenticator {
   // `bytes` are the content, in any encoding that read_text knows; errors name the line, never the password.
   // The caller has checked the file's mode.
   static Result<Authenticator> parse(std::string_view bytes);
-  // Takes the users of `other`. Clients that have authenticated keep their roles.
+  // Takes the users of `other`, and raises version().
   void replace_users(const Authenticator& other);
-  // Warnings for the log: lines that are valid, but may be mistakes.
-  const std::vector<std::string>& remarks() const { return remarks_; }
+  std::uint64_t version() const { return guarded_->version; }
 
-  // Its duration may reveal the answer: do not call it for unauthenticated clients.
-  bool has_user(std::string_view name) const;
+  // Their duration may reveal the answer: do not call them for unauthenticated clients.
+  std::optional<Role> role_of(std::string_view name) const;
+  bool has_user(std::string_view name) const { return role_of(name).has_value(); }
   bool has_passwords() const { return !current()->empty(); }
   std::vector<std::pair<std::string, Role>> users() const;
   // The role of `user` if the password is right. Its duration reveals neither how much of the password is
@@ -54,12 +56,12 @@ class Authenticator {
   using Users = std::shared_ptr<const std::vector<User>>;
   struct Guarded {
     std::mutex mutex;
+    std::atomic<std::uint64_t> version = 0;
     Users users = std::make_shared<const std::vector<User>>();
   };
   Users current() const;
 
   std::shared_ptr<Guarded> guarded_ = std::make_shared<Guarded>();  // copies see the same users
-  std::vector<std::string> remarks_;
 };
 
 }  // namespace ringhold

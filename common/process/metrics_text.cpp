@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 
+#include "common/base/linear_search.h"
 #include "common/command/command_traits.h"
 #include "common/tenants/database_name.h"
 
@@ -82,6 +83,18 @@ struct GroupFigures {
   std::uint64_t rejected = 0;
 };
 
+// A script chooses the first word of its errors, which may be a key or a value. So only the server's own words are
+// labels.
+std::string_view error_label(std::string_view word) {
+  constexpr std::string_view kOwnWords[] = {
+      "ASK",       "BUSY",      "BUSYGROUP",  "BUSYKEY",      "CLUSTERDOWN", "CROSSSLOT",
+      "DENIED",    "EXECABORT", "INVALIDOBJ", "LOADING",      "MISCONF",     "MOVED",
+      "NOAUTH",    "NOGROUP",   "NOPERM",     "NOPROTO",      "NOSCRIPT",    "NOSHARD",
+      "NOTBUSY",   "NOTREADY",  "OOM",        "PRECONDITION", "READONLY",    "TRYAGAIN",
+      "UNBLOCKED", "UNCERTAIN", "UNKILLABLE", "WRONGPASS",    "WRONGTYPE"};
+  return contains(kOwnWords, word) ? word : "ERR";
+}
+
 void write_commands(MetricsWriter& out, const ServerStats& stats) {
   std::map<std::string_view, GroupFigures> groups;
   for (const CommandRow& row : command_rows()) {
@@ -110,7 +123,9 @@ void write_commands(MetricsWriter& out, const ServerStats& stats) {
              "memory.");
   for (const auto& [name, group] : groups) out.sample({{"group", name}}, as_double(group.rejected));
   out.family("ringhold_error_replies_total", Kind::kCounter, "Error replies, by their first word.");
-  for (const auto& [word, count] : stats.errors()) out.sample({{"error", word}}, as_double(count));
+  std::map<std::string_view, std::uint64_t> errors;
+  for (const auto& [word, count] : stats.errors()) errors[error_label(word)] += count;
+  for (const auto& [word, count] : errors) out.sample({{"error", word}}, as_double(count));
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ class AdminCommands {
   // Executes INFO, CONFIG GET, METRICS and the other commands about this process.
   void execute_about_process(const Request& request);
   // Returns the reply to METRICS.
-  std::string metrics(const ProcessSnapshot& process) const;
+  std::string metrics(const ProcessSnapshot& process, const ClientState& client) const;
   void answer_events(const Request& request) const;
   void answer_ready(const Request& request) const;
   void execute_backup(const Request& request);

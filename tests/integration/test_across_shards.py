@@ -130,7 +130,7 @@ def the_size_of_keys_matters_only_for_copies():
         refusal = eventually(lambda: (said := cluster.proxy.ringhold("status", "--check")).returncode == 1 and said.stdout + said.stderr, "it warns")
         assert "copy the key 'large' of 6" in refusal and "hash tag" in refusal, refusal
         assert "copy the key 'large'" in cluster.proxy.ringhold("status").stdout
-        assert re.search(rb'ringhold_copied_key_bytes{shard="[abc]",key="large"} ', client.command("METRICS"))
+        assert re.search(rb'ringhold_copied_key_bytes{shard="[abc]"} ', client.command("METRICS"))
         assert client.command("LTRIM", "large", 0, 2999) == "OK"
         assert "writes at most 16.0 MB" in str(client.command("RENAME", "large", "small"))
         assert client.command("LTRIM", "large", 0, 999) == "OK" and client.command("RENAME", "large", "small") == "OK"

@@ -87,8 +87,8 @@ CASES = {
         {'ringhold_tenant_full{job="ringhold", instance="p:1", tenant="shop", database="0"}': "0x40"},
     ),
     "RingholdLargeKeyCopied": (
-        {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a", key="queue"}': "2000000x40"},
-        {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a", key="queue"}': "_x35 2000000x5"},
+        {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a"}': "2000000x40"},
+        {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a"}': "_x35 2000000x5"},
     ),
     "RingholdServersFileRefused": ({f"ringhold_servers_file_error{PROXY}": "1x40"}, {f"ringhold_servers_file_error{PROXY}": "0x40"}),
     "RingholdServersFileBehind": ({f"ringhold_servers_file_behind{PROXY}": "1x40"}, {f"ringhold_servers_file_behind{PROXY}": "0x35 1x5"}),

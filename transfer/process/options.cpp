@@ -83,14 +83,6 @@ std::optional<std::string> variable(const char* name) {
   return value != nullptr && *value != '\0' ? std::optional<std::string>(value) : std::nullopt;
 }
 
-void hide_password(char* word) {
-  const std::string_view text = word;
-  const std::size_t scheme = text.find("://");
-  const std::size_t at = text.rfind('@');
-  if (scheme != std::string_view::npos && at != std::string_view::npos && at > scheme)
-    std::fill(word + scheme + 3, word + at, '*');
-}
-
 // Returns true for HOST:PORT and HOST:PORT/N. A port has at least three digits here, so that a file name may end
 // with a time of day.
 bool looks_like_address(std::string_view text) {
@@ -262,10 +254,11 @@ class Parser {
                  request_.load.selection.set_shard(name);
                  return Result<void>();
                });
-    line_.flag("users", request_.users, "Also bring back the users and revocations; none is removed");
+    line_.flag("users", request_.users,
+               "Bring back the backup's users even if the cluster has its own; none is removed");
     line_.flag(
         "no-users", request_.no_users,
-        "Leave out the users without a warning; without SOURCE, clear the warning of an earlier restore");
+        "Leave out the users and revocations; without SOURCE, clear the warning of an earlier restore");
     declare_ttl();
     declare_archive();
   }
@@ -526,7 +519,7 @@ bool Options::needs_work_dir() const {
 
 std::variant<Options, int> parse_options(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
-  std::for_each(argv + 1, argv + argc, hide_password);
+  hide_passwords(argc, argv);
   for (const VerbHelp& help : kVerbs) {
     if (!words.empty() && words.front() == help.word) return Parser(help).parse(words);
   }

@@ -80,7 +80,7 @@ ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_load_jobs_stu
 # At a proxy, once there are tenants.
 TENANTS = {"ringhold_tenant_full": ("gauge", {"tenant", "database"})}
 # At a proxy, while there is such a key.
-COPIES = {"ringhold_copied_key_bytes": ("gauge", {"shard", "key"})}
+COPIES = {"ringhold_copied_key_bytes": ("gauge", {"shard"})}
 PROXY = {
     "ringhold_shard_up": ("gauge", {"shard"}),
     "ringhold_shard_slots": ("gauge", {"shard"}),

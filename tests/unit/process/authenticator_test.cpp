@@ -31,11 +31,11 @@ TEST_CASE("users, roles and passwords, among comments and blank lines") {
       "# the password file\n"
       "default:client:s3cret\n"
       "\n"
-      "ops:admin:with:colons and blanks \r\n"
+      "ops:admin:with:colons and blanks\r\n"
       "last:client:no newline at the end");
   CHECK(authenticator.has_passwords());
   CHECK(authenticator.check("default", "s3cret") == Role::kClient);
-  CHECK(authenticator.check("ops", "with:colons and blanks ") == Role::kAdmin);
+  CHECK(authenticator.check("ops", "with:colons and blanks") == Role::kAdmin);
   CHECK(authenticator.check("last", "no newline at the end") == Role::kClient);
 }
 
@@ -51,24 +51,27 @@ TEST_CASE("the password file means the same however it was saved") {
       const Authenticator authenticator = parsed(write_text(text, {encoding, true, line_end}));
       CHECK(authenticator.check("u", password) == Role::kClient);
       CHECK(authenticator.check("v", "open sesame") == Role::kAdmin);
-      CHECK(authenticator.remarks().empty());
     }
   }
   CHECK(parsed("w:client:SHA256$pepper$" + std::string(kHash)).check("w", "open sesame") == Role::kClient);
   CHECK(parsed("w:client:SHA256$mine").check("w", "SHA256$mine") == Role::kClient);
 }
 
-TEST_CASE("a password that may not be what was meant is an error or a remark") {
+TEST_CASE("a password that may not be what was meant is an error") {
   CHECK(error_of("a:client:x\nu:client:stra\xDF"
                  "e")
             .find("line 2: the password is not UTF-8") == 0);
   CHECK(error_of("\"u:client:a,b\"").find("line 1: the line is in quotation marks") == 0);
   CHECK(error_of(std::string("u:client:x\nv\0:\0", 15)).find("line 2: there is a zero byte") == 0);
-  const Authenticator blank = parsed("a:client:x\nu:client:hunter2 \n");
-  CHECK(blank.check("u", "hunter2 ") == Role::kClient);
-  CHECK(blank.remarks() ==
-        std::vector<std::string>{
-            "line 2: the password of 'u' ends with a blank, which is taken as a part of it"});
+  for (const std::string password :
+       {"hunter2 ", " hunter2", "hunter2 # web", "hunter2\t#", "hunter2\t", "hunter2\u00A0", "hunter\u200B2",
+        "\u3000hunter2", "\"hunter2\"", "\u201Chunter2\u201D"}) {
+    const std::string error = error_of("a:client:x\nu:client:" + password + "\n");
+    CHECK_MESSAGE(error.starts_with("line 2: the password "), password);
+    CHECK(error.find("hunter") == std::string::npos);
+  }
+  for (const std::string password : {"a#b", "#ab", "a b", "\"", "it's", "\"a\"b", "\u20AC\u00A3\u2014\u3001"})
+    CHECK_MESSAGE(parsed("u:client:" + password).check("u", password) == Role::kClient, password);
   // Comments may be in any code page.
   CHECK(parsed("# M\xFCller\nu:client:x").check("u", "x") == Role::kClient);
 }
