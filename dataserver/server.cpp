@@ -96,7 +96,9 @@ class DataServer::Impl final : private AcceptHandler,
       if (!restored) return restored.error();
     }
     if (has_all_keys()) derived_bound_.follow_keys();
-    if (const Result<void> started = users_.start(); !started) return started.error();
+    if (const Result<void> started = users_.start(backups_ != nullptr ? backups_->topology() : nullptr);
+        !started)
+      return started.error();
     const ListenOptions listen{.connections_max = options_.connections_max,
                                .connections_per_address_max = options_.connections_per_address_max,
                                .extra_links = limits::kExtraLinksMax};
@@ -119,6 +121,8 @@ class DataServer::Impl final : private AcceptHandler,
     if (topology_.remembered() != nullptr) identity_.mode = "cluster";
     const auto report = [this, ready](const Result<void>& outcome) {
       if (outcome && replica() != nullptr) users_.offer_last_topology(replica()->identity().shard);
+      if (outcome && (replica() != nullptr || cache_ != nullptr) && topology_.newest() == nullptr)
+        users_.keep_users_of_start();
       if (outcome && events_ != nullptr && options_.is_durable()) events_->open_file(options_.data_dir);
       if (ready) ready(outcome);
     };
@@ -193,6 +197,9 @@ class DataServer::Impl final : private AcceptHandler,
     housekeeping_.tick();
     process_.stats.sample(world_.clock.turn_time(), shard_.store().used_bytes());
     process_.audit.tick(world_.clock.turn_time());
+    if (process_.users.take_change_of_passwords()) {
+      for (const auto& [id, session] : sessions_) session->on_users_changed(/*are_first=*/false);
+    }
     if (replica() != nullptr) replica()->tick();
     // A server that has just started may not know the clocks of the others yet.
     if (durable_ != nullptr && shard_.leads()) shard_.clock().check_skew();
@@ -408,10 +415,14 @@ class DataServer::Impl final : private AcceptHandler,
       world_,
       topology_,
       {.file = options_.acl_file,
-       .last_users = options_.is_durable() ? options_.data_dir + "/users" : "",
+       .last_users = options_.is_durable()          ? options_.data_dir + "/users"
+                     : options_.backup_file.empty() ? ""
+                                                    : options_.backup_file + ".users",
        .is_standalone = [this] { return is_standalone(); },
        .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); },
-       .events = events_.get()}};
+       .events = events_.get(),
+       .is_cache = !options_.is_durable(),
+       .passwords = options_.authenticator}};
   DerivedBound derived_bound_{world_, options_, shard_};
   LoadGauge load_{process_.stats, shard_.store()};
   Housekeeping housekeeping_{world_, shard_, load_, options_.reclaims_memory};

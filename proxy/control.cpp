@@ -35,7 +35,8 @@ Control::Control(World world, ControlOptions options)
                     if (on_users) on_users(users, are_first);
                   },
               .events = events_.get(),
-              .shows_warning = true}),
+              .shows_warning = true,
+              .passwords = options_.passwords}),
       reconciler_(world_.rng, file_.basis()),
       edits_(world_, file_, reconciler_, topology_, [this](const control::Event& event) { take(event); }),
       spread_timer_(world_.scheduler.make_timer([this] { spread_leaders(); })),

@@ -41,6 +41,7 @@ struct ControlOptions {
   std::string caller;  // this process's name in the servers' logs
   std::string acl_file = {};
   bool keeps_events = false;
+  std::shared_ptr<const Authenticator> passwords = std::make_shared<Authenticator>();
 };
 
 class Control final : private PeerLinkHandler {

@@ -23,7 +23,7 @@ class Proxy::Impl final : private WorkerHost {
       : world_(control_world),
         options_(std::move(options)),
         control_(world_, ControlOptions{options_.servers_file, "proxy " + options_.addr.text(),
-                                        options_.acl_file, options_.keeps_events}) {
+                                        options_.acl_file, options_.keeps_events, options_.authenticator}) {
     INVARIANT(!worker_worlds.empty());
     scripts_.count_in(world_.network.memory());
     options_.pages.tickets = &tickets_;

@@ -97,6 +97,10 @@ ReplicationFigures Worker::replication_at(const Address& local) const {
 void Worker::sample() {
   stats_.sample(world_.clock.turn_time(), 0);
   audit_.tick(world_.clock.turn_time());
+  if (users_.take_change_of_passwords()) {
+    for (const auto& [id, session] : sessions_) session->on_users_changed(/*are_first=*/false);
+    for (const auto& port : sentinel_ports_) port->on_users_changed(/*are_first=*/false);
+  }
   report_waits();
   sample_timer_->start(until_beat(world_.clock.turn_time(), limits::kRateSampleInterval));
 }

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
-#include <system_error>
 
 #include "client/modes/transfer_mode.h"
 #include "client/text/subcommand_help.h"
@@ -43,24 +42,26 @@ std::string shell_word(const std::string& word) {
   return text + "'";
 }
 
-// Returns example command lines that use the URL. They name the client's certificate, never the
-// administrator's.
-std::string tenant_examples(const std::string& url, const std::string& name, const ClientOptions& options) {
-  const std::filesystem::path folder = std::filesystem::path(options.ca_file).parent_path();
-  std::error_code unreadable;
-  const bool has_client = std::filesystem::exists(folder / "client.crt", unreadable);
-  const std::string stem = (folder / (has_client ? "client" : name)).string();
-  const std::string files = fmt::format(" --cacert {} --cert {} --key {}", shell_word(options.ca_file),
-                                        shell_word(stem + ".crt"), shell_word(stem + ".key"));
-  const std::string server =
-      shell_word(url) + (options.server_name.empty() ? "" : " --sni " + shell_word(options.server_name));
+// Returns example command lines for the tenant's application. They name the tenant's own certificate, which is never
+// logged in as `default`. They have no password, because every user of a machine can read its command lines.
+std::string tenant_examples(const std::string& name, bool needs_password, const ClientOptions& options) {
+  const std::string stem = (std::filesystem::path(options.ca_file).parent_path() / name).string();
+  const std::string words = fmt::format(
+      "-u {}{}{} --cacert {} --cert {} --key {}", shell_word("rediss://" + options.address.text()),
+      options.server_name.empty() ? "" : " --sni " + shell_word(options.server_name),
+      needs_password ? " --user " + name : "", shell_word(options.ca_file), shell_word(stem + ".crt"),
+      shell_word(stem + ".key"));
   return fmt::format(
-      "With this URL, a client also needs the CA, and a certificate unless --client-auth is optional:\n"
-      "  redis-cli -u {0}{1}\n"
-      "A program that knows only REDIS_URL gets both from a tunnel:\n"
-      "  {2} -u {0}{3} tunnel -- COMMAND\n",
-      server, files, shell_word(program_invocation_name),
-      options.names_certificate || !has_client ? files : "");
+      "A client also needs the CA, and a certificate unless --client-auth is optional. Give it only the\n"
+      "tenant's own, which `make-certs --user {0}` makes. {1}\n"
+      "  redis-cli {2}\n"
+      "A program that knows only REDIS_URL gets all this from a tunnel:\n"
+      "  {3} {2} tunnel -- COMMAND\n",
+      name,
+      needs_password
+          ? "Put the password into REDISCLI_AUTH for\nredis-cli, and into RINGHOLD_PASSWORD for the tunnel:"
+          : "That certificate logs in without the password:",
+      words, shell_word(program_invocation_name));
 }
 
 // Implements the `ringhold tenant` subcommands. Each public method returns the text to print.
@@ -73,8 +74,9 @@ class TenantCommands {
 
   Result<std::string> set() {
     const Result<std::string> line = own_line();
-    if (line && line->empty()) return missing();
-    return line ? define() : line;
+    const Result<std::string> removed = line ? removed_line() : line;
+    if (removed && line->empty() && removed->empty()) return missing();
+    return removed ? define() : removed;
   }
 
   Result<std::string> add(const ClientOptions& options) {
@@ -84,6 +86,15 @@ class TenantCommands {
     if (has_rule(*user, "tenant=" + name_))
       return Error{fmt::format("tenant '{0}' exists; to change it, say `ringhold tenant set {0}`", name_)};
     if (!user->empty()) return Error{fmt::format("there is a user '{}' already: choose another name", name_)};
+    const Result<std::string> removed = removed_line();
+    if (!removed) return removed.error();
+    if (!removed->empty()) {
+      return Error{
+          fmt::format("the keys of an earlier tenant '{0}' are still there. First delete them with `ringhold "
+                      "tenant drop {0}`, or "
+                      "give them to the new user with `ringhold tenant set {0}`",
+                      name_)};
+    }
     const bool is_open = fallback->empty() || (has_rule(*fallback, "on") && has_rule(*fallback, "nopass"));
 
     const Result<std::string> line = define();
@@ -94,13 +105,8 @@ class TenantCommands {
                  : password;
     if (!made) return made.error();
     const std::string url = fmt::format("rediss://{}:{}@{}", name_, password->text, options.address.text());
-    return fmt::format(
-        "{0}\nuser      {1}\npassword  {2}  (shown only now)\nurl       {3}\n\n{4}\n"
-        "`make-certs --user {1}` makes its own certificate. {5}\n",
-        *line, name_, password->text, url, tenant_examples(url, name_, options),
-        is_open ? "Without the password it is the user 'default', and may use all\nkeys outside of tenants; "
-                  "`ACL SETUSER default off` ends that."
-                : "It also logs in without the password.");
+    return fmt::format("{}\nuser      {}\npassword  {}  (shown only now)\nurl       {}\n\n{}", *line, name_,
+                       password->text, url, tenant_examples(name_, is_open, options));
   }
 
   Result<std::string> remove() {
@@ -137,6 +143,7 @@ class TenantCommands {
   }
 
   Result<std::string> own_line() { return lines_of("TENANTS", "tenant " + name_ + " "); }
+  Result<std::string> removed_line() { return lines_of("TENANTS", "# removed: tenant " + name_ + " "); }
   Error missing() const { return {fmt::format("there is no tenant '{}'", name_)}; }
 
   Result<std::string> define() {

@@ -188,6 +188,7 @@ Example:
     {"tenant set", R"(Usage: ringhold tenant set NAME SETTINGS
 
 Changes the settings of a tenant. The settings that you leave out keep their values.
+A tenant that was removed comes back with its keys, and `ringhold tenant add` then makes its user.
 SETTINGS are those that `ringhold tenant add --help` lists.
 
 Example:

@@ -1,8 +1,10 @@
-// LastUsers manages the file in which a durable server stores the last set of users that it has seen.
+// LastUsers manages the file in which a data server stores the last set of users that it has seen.
 //
 // After a restart, the server has only the topology of its snapshot, until a leader confirms the rest of its
 // log. Without this file, the server would authenticate clients against outdated users, or against no users
 // at all.
+//
+// A cache has the topology in its backup and its journal, so it stores only the users that it has outside a cluster.
 #pragma once
 
 #include <string>
@@ -15,7 +17,8 @@ namespace ringhold {
 class LastUsers {
  public:
   // If `path` is empty, nothing is stored.
-  LastUsers(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)), saver_(disk) {}
+  LastUsers(Disk& disk, std::string path, bool is_cache)
+      : disk_(disk), path_(std::move(path)), is_cache_(is_cache), saver_(disk) {}
 
   // Returns an error if the file exists but cannot be read.
   Result<void> read();
@@ -26,14 +29,17 @@ class LastUsers {
   const TopologyPtr& topology() const { return newest_topology_; }
   // Returns the encoded users of a standalone server. The file holds them until a cluster has users.
   const std::string& own() const { return standalone_users_; }
-  void keep_own(std::string users);
+  // `done` may be null, and may be called immediately. Only one call at a time may have one.
+  void keep_own(std::string users, DiskDone done);
 
  private:
   void save();
 
   Disk& disk_;
   std::string path_;
+  bool is_cache_;
   FileSaver saver_;
+  DiskDone on_saved_;
   TopologyPtr newest_topology_;  // The topology with the newest users, or null if there have been none.
   std::string standalone_users_;
   bool is_saving_ = false;

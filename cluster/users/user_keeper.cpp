@@ -25,7 +25,8 @@ std::string error_reply(std::string_view text) {
 }
 
 // `words` are the arguments after the subcommand.
-Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& users) {
+Result<std::string> apply_command(CommandId id, acl::Words words, const Authenticator& passwords,
+                                  acl::UserSet& users) {
   if (id == CommandId::kAclSetuser) {
     if (const Result<void> set = users.set_user(words.front(), words.subspan(1)); !set) return set.error();
   } else if (id == CommandId::kAclTenant) {
@@ -38,9 +39,10 @@ Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& 
   } else if (id == CommandId::kAclDeluser) {
     int count = 0;
     for (const std::string_view name : words) {
+      const bool had_password = passwords.has_user(name) && !users.is_retired(name);
       const Result<bool> was_there = users.delete_user(name);
       if (!was_there) return was_there.error();
-      count += *was_there ? 1 : 0;
+      count += *was_there || had_password ? 1 : 0;
     }
     return fmt::format(":{}\r\n", count);
   } else {
@@ -52,6 +54,12 @@ Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& 
   return std::string(kOkReply);
 }
 
+// Returns true if the change from `before` to `next` shuts out the administrator's certificate that `client` has.
+bool locks_out(const ClientState& client, const acl::UserSet& before, const acl::UserSet& next) {
+  return client.certificate_role == Role::kAdmin && next.is_retired_certificate(client.certificate_name) &&
+         !before.is_retired_certificate(client.certificate_name);
+}
+
 }  // namespace
 
 UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options options)
@@ -60,22 +68,33 @@ UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options opt
       options_(std::move(options)),
       proceed_timer_(world.scheduler.make_timer([this] { proceed(); })) {}
 
-Result<void> UserKeeper::start() {
+Result<void> UserKeeper::start(const TopologyPtr& of_backup) {
   if (Result<void> read = last_users_.read(); !read) return read;
-  acl::UserSet own = acl::UserSet::decode(last_users_.own());
+  acl::UserSet own = acl::UserSet::decode(
+      last_users_.own().empty() && of_backup != nullptr ? of_backup->users : last_users_.own());
   if (!options_.file.empty()) {
     file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { schedule_file_change(); });
     if (Result<void> started = file_->start(); !started) return started;
     // A restart does not replace a cluster's users. The file is checked against them once the topology is
     // known.
-    if (last_users_.topology() == nullptr) file_->warn_at_start(own);
-    auto revoked = std::move(own.revoked);
-    own = file_->content();
-    own.revoked.merge(revoked);
+    const acl::UserSet kept = std::exchange(own, file_->users_at_start(own));
+    retire_names(own, kept);
+    if (last_users_.topology() == nullptr && !own.users.contains(acl::kDefaultUser)) {
+      log::warn(
+          "{} has no line for the user 'default': with this file, every client certificate may do all that "
+          "its role allows; add `user default off`, or `user default on nopass ~* &* +@all` if that is "
+          "intended",
+          options_.file);
+    }
   }
   if (own.change != 0) adopt_users(std::move(own));
   on_topology_changed();
   return {};
+}
+
+void UserKeeper::keep_users_of_start() {
+  if (file_ != nullptr && cluster_users_.empty() && !users_->empty())
+    last_users_.keep_own(users_->encode(), nullptr);
 }
 
 void UserKeeper::on_topology_changed() {
@@ -174,17 +193,20 @@ void UserKeeper::begin(Change& change) {
   const Result<std::string> reply = edit(change, next);
   if (!reply) return finish(error_reply(reply.error().message));
   if (reply->empty()) return finish(kOkReply);
+  retire_names(next, *users_);
+  if (change.id && locks_out(change.command->client, *users_, next)) {
+    return finish(
+        error_reply("ERR the certificate of this connection would lose its user: connect with another one, "
+                    "so that you are not "
+                    "locked out"));
+  }
   if (const Result<void> good = next.check_change_from(*users_); !good) {
     if (!change.id && file_ != nullptr) file_->report(good.error().message);
     return finish(error_reply("ERR " + good.error().message));
   }
   change.reply = *reply;
   if (!change.id) change.file_difference = acl::describe_difference(next, *users_);
-  if (is_local) {
-    last_users_.keep_own(next.encode());
-    adopt_users(std::move(next));
-    return finish_successfully(change);
-  }
+  if (is_local) return apply_locally(std::move(next));
   next.tenants.assign(next.change);
   change.sent_change_number = next.change;
   is_asking_ = true;
@@ -194,6 +216,22 @@ void UserKeeper::begin(Change& change) {
     queued_changes_.front().may_have_succeeded = true;
     is_made ? finish_successfully(queued_changes_.front())
             : proceed_timer_->start(std::chrono::milliseconds(1));
+  });
+}
+
+void UserKeeper::retire_names(acl::UserSet& next, const acl::UserSet& before) const {
+  next.retire_names_of(before, [this](std::string_view name) { return options_.passwords->has_user(name); });
+}
+
+// The reply waits for the disk, so that a crash does not give back what the change has taken away. A cache that
+// cannot write its files does not keep its keys either, so its changes succeed regardless.
+void UserKeeper::apply_locally(acl::UserSet next) {
+  adopt_users(std::move(next));
+  is_saving_ = true;
+  last_users_.keep_own(users_->encode(), [this](const Result<void>& saved) {
+    is_saving_ = false;
+    if (saved || options_.is_cache) return finish_successfully(queued_changes_.front());
+    finish(error_reply("ERR the change is in force, but a restart would undo it: " + saved.error().message));
   });
 }
 
@@ -209,7 +247,7 @@ std::string UserKeeper::why_refused(const UsersCommand& command) const {
 Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
   if (change.id && change.id != CommandId::kAclLoad) {
     const std::vector<std::string_view> words(change.command->args.begin() + 2, change.command->args.end());
-    return apply_command(*change.id, words, next);
+    return apply_command(*change.id, words, *options_.passwords, next);
   }
   // The file may have changed in the meantime, so it is applied afterwards, as a separate change.
   if (!change.id && has_unpublished_users()) {
@@ -223,6 +261,8 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
   if (!good) return Error{"ERR " + good.error().message};
   acl::replace_by_file(next, file_->content());
   const bool has_changed = next.revision != users_->revision || users_->has_edits() ||
+                           next.retired != users_->retired ||
+                           next.retired_certificates != users_->retired_certificates ||
                            !acl::describe_difference(next, *users_).empty();
   return std::string(has_changed || is_explicit ? kOkReply : "");
 }
@@ -231,7 +271,12 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
 // so later edits of the file may undo them.
 void UserKeeper::save() {
   is_saving_ = true;
-  file_->save(*users_, [this](const Result<void>& saved) {
+  // Of the deleted users, the file needs only those that would come back through the password file.
+  acl::UserSet users = *users_;
+  users.retired.insert(users.retired.end(), users.deleted.begin(), users.deleted.end());
+  std::erase_if(users.retired,
+                [this](const std::string& name) { return !options_.passwords->has_user(name); });
+  file_->save(users, [this](const Result<void>& saved) {
     is_saving_ = false;
     if (!saved) return finish(error_reply("ERR " + saved.error().message));
     queued_changes_.front().id.reset();

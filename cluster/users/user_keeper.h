@@ -52,11 +52,18 @@ class UserKeeper {
     // True if the owner includes warning() in its status. Otherwise report_waits() reports a refused
     // --acl-file.
     bool shows_warning = false;
+    bool is_cache = false;
+    // The users of --password-file.
+    std::shared_ptr<const Authenticator> passwords = std::make_shared<Authenticator>();
   };
   UserKeeper(const World& world, TopologyHolder& topology, Options options);
 
-  // Returns an error if a file cannot be read.
-  Result<void> start();
+  // Returns an error if a file cannot be read. `of_backup` is the topology in a cache's backup, or null. Its users
+  // protect the backup's keys even if the cache does not find its cluster again.
+  Result<void> start(const TopologyPtr& of_backup = nullptr);
+  // Stores the users that --acl-file has given to a standalone server, so that a later start with a damaged file
+  // still has them. Call this once the server owns its directory.
+  void keep_users_of_start();
   void on_topology_changed();
   // Publishes the topology from LastUsers. Call this when a replica has opened its log, so that proxies never
   // get older users from it than it has already seen.
@@ -99,6 +106,8 @@ class UserKeeper {
   std::string why_refused(const UsersCommand& command) const;
   // Applies the change to `next`, and returns the reply. The reply is empty if there is nothing to change.
   Result<std::string> edit(const Change& change, acl::UserSet& next);
+  void retire_names(acl::UserSet& next, const acl::UserSet& before) const;
+  void apply_locally(acl::UserSet next);
   void save();
   void give_up();
   // Called when the change has taken effect.
@@ -108,7 +117,7 @@ class UserKeeper {
   World world_;
   TopologyHolder& topology_;
   Options options_;
-  LastUsers last_users_{world_.disk, options_.last_users};
+  LastUsers last_users_{world_.disk, options_.last_users, options_.is_cache};
   std::unique_ptr<UsersFileKeeper> file_;
   std::unique_ptr<UsersPublisher> publisher_;  // Null while idle.
   std::unique_ptr<Timer> proceed_timer_;

@@ -55,25 +55,20 @@ void UsersFileKeeper::on_file_settled() {
   if (read_error_ != earlier_error) log::error("{}", warning());
 }
 
-// Nothing is refused at start-up, because a restart is how a locked-out operator gets the file applied.
-void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
-  if (!content_.users.contains(acl::kDefaultUser)) {
-    log::warn(
-        "{} has no line for the user 'default': with this file, every client certificate may do all that "
-        "its role allows; add `user default off`, or `user default on nopass ~* &* +@all` if that is "
-        "intended",
-        path_);
+acl::UserSet UsersFileKeeper::users_at_start(const acl::UserSet& kept) {
+  Result<acl::UserSet> users = acl::users_at_start(kept, content_);
+  if (!users) {
+    basis_ = kept;
+    report(users.error().message);
+    return kept;
   }
-  acl::UserSet after = content_;
-  after.revoked.insert(before.revoked.begin(), before.revoked.end());
-  if (!acl::why_file_refused(before, after, &before).empty()) {
+  if (const std::string difference = acl::describe_difference(*users, content_); !difference.empty()) {
     log::warn(
-        "{} replaces the users that this server had before its start, although a running server would "
-        "refuse the file; they differ in {}",
-        path_, acl::describe_difference(before, after));
+        "{} does not give back what commands have taken away in {}; ACL SAVE writes the running users into "
+        "it",
+        path_, difference);
   }
-  if (const Result<void> fits = after.check_change_from(before); !fits)
-    log::warn("{} would be refused by a running server: {}", path_, fits.error().message);
+  return std::move(*users);
 }
 
 Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_explicit) {

@@ -27,10 +27,9 @@ class UsersFileKeeper {
 
   // Returns an error if content() may not replace the running users. `is_explicit` is true for ACL LOAD.
   Result<void> judge(const acl::UserSet& running, bool is_explicit);
-  // At start-up, content() takes effect without being checked. This function logs the problems for which a
-  // running process would have refused the file. `before` has the users that the process had when it stopped,
-  // as far as it stored them.
-  void warn_at_start(const acl::UserSet& before) const;
+  // Returns the users with which a process starts. `kept` has those that it had stored when it stopped, which stay
+  // in force if the file is refused.
+  acl::UserSet users_at_start(const acl::UserSet& kept);
   // Call this whenever the running users have changed.
   void compare_with(const acl::UserSet& running);
   // Logs why the file is not in force, and keeps the reason for warning().

@@ -23,6 +23,9 @@ inline constexpr std::size_t kUsersFileBytesMax = 4 * kEncodedUsersBytesMax;
 // The number of deleted users that are remembered, so that an old file does not bring them back. The list
 // needs a limit because some tools create and delete a user for every task.
 inline constexpr std::size_t kDeletedUsersMax = 256;
+// The size of all retired names (UserSet::retired). It is enough for about 3,000 names, and is part of the room
+// that the assertion above leaves.
+inline constexpr std::size_t kRetiredNamesBytesMax = 64 * kKiB;
 // The number of recent changes whose request ids are kept. A process that has lost the reply to its change
 // looks for its id among them.
 inline constexpr std::size_t kUserRequestsMax = 128;

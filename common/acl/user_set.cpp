@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/acl/limits.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 
 namespace ringhold::acl {
@@ -56,6 +57,28 @@ bool may_grant_more(const UserSet& next, const UserSet& before) {
   });
 }
 
+void add_name(std::vector<std::string>& names, std::string_view name) {
+  if (name != kDefaultUser && !contains(names, name)) names.emplace_back(name);
+}
+
+void forget_excess_names(UserSet& set, const std::function<bool(std::string_view)>& is_in_password_file) {
+  const auto bytes_of = [](const std::string& name) { return name.size() + sizeof("deleted "); };
+  std::size_t bytes = 0;
+  for (const std::string& name : set.retired) bytes += bytes_of(name);
+  for (const std::string& name : set.retired_certificates) bytes += bytes_of(name);
+  const auto forget = [&](std::vector<std::string>& names, bool spares_passwords) {
+    std::erase_if(names, [&](const std::string& name) {
+      if (bytes <= limits::kRetiredNamesBytesMax || (spares_passwords && is_in_password_file(name)))
+        return false;
+      bytes -= bytes_of(name);
+      return true;
+    });
+  };
+  forget(set.retired, /*spares_passwords=*/true);
+  forget(set.retired_certificates, /*spares_passwords=*/false);
+  forget(set.retired, /*spares_passwords=*/false);
+}
+
 }  // namespace
 
 ReleaseLevel level_of_users(std::string_view encoded) {
@@ -77,6 +100,19 @@ Result<std::string> parse_key_hash(std::string_view text) {
   if (hash.starts_with(kPrefix) && is_sha256(hash.substr(kPrefix.size()))) return hash;
   return Error{
       "expected sha256: and 64 hex digits, the hash of a public key; `ringhold revoke FILE` computes it"};
+}
+
+bool UserSet::is_retired(std::string_view name) const {
+  return !users.contains(name) && (contains(deleted, name) || contains(retired, name));
+}
+
+bool UserSet::is_retired_certificate(std::string_view name) const {
+  return contains(retired_certificates, name);
+}
+
+bool UserSet::is_default_open() const {
+  const User& fallback = *find(kDefaultUser)->user;
+  return fallback.is_on() && fallback.needs_no_password();
 }
 
 bool UserSet::has_edits() const {
@@ -113,7 +149,11 @@ Result<void> UserSet::set_user(std::string_view name, Words rules) {
 
 Result<bool> UserSet::delete_user(std::string_view name) {
   if (name == kDefaultUser) return Error{"ERR The 'default' user cannot be removed"};
-  if (users.erase(std::string(name)) == 0) return false;
+  if (users.erase(std::string(name)) == 0) {
+    // A word that begins with '>' is probably a password that was typed into the wrong command.
+    if (check_user_name(name) && !name.starts_with('>') && !is_retired(name)) retired.emplace_back(name);
+    return false;
+  }
   if (deleted.size() >= limits::kDeletedUsersMax) deleted.erase(deleted.begin());
   deleted.emplace_back(name);
   return true;
@@ -151,15 +191,35 @@ Result<bool> UserSet::drop_tenant(std::string_view name) {
   return true;
 }
 
+void UserSet::retire_names_of(const UserSet& before,
+                              const std::function<bool(std::string_view)>& is_in_password_file) {
+  const auto has_certificate = [this](std::string_view name) {
+    const auto found = users.find(name);
+    return found != users.end() && found->second.user->logs_in_by_certificate();
+  };
+  for (const std::string& name : before.deleted) {
+    if (!contains(deleted, name)) add_name(retired, name);
+  }
+  for (const auto& [name, entry] : before.users) {
+    const bool is_gone = !users.contains(name);
+    if (is_gone && !contains(deleted, name)) add_name(retired, name);
+    if (entry.user->logs_in_by_certificate() ? !has_certificate(name)
+                                             : is_gone && !entry.user->tenant().empty())
+      add_name(retired_certificates, name);
+  }
+  std::erase_if(retired, [this](const std::string& name) { return users.contains(name); });
+  std::erase_if(retired_certificates, has_certificate);
+  forget_excess_names(*this, is_in_password_file);
+}
+
 Result<void> UserSet::check() const {
   if (Result<void> fits = tenants.check(); !fits) return fits;
-  const User& fallback = *find(kDefaultUser)->user;
   for (const auto& [name, entry] : users) {
     const std::string& own = entry.user->tenant();
     if (const Tenant* tenant = tenants.find(own); !own.empty() && (tenant == nullptr || tenant->is_removed))
       return Error{
           fmt::format("user '{}' belongs to tenant '{}', which is not defined", printable(name), own)};
-    if (!entry.user->logs_in_by_certificate() || !fallback.is_on() || !fallback.needs_no_password()) continue;
+    if (!entry.user->logs_in_by_certificate() || !is_default_open()) continue;
     return Error{
         fmt::format("user '{}' has the rule cert, but every certificate may log in as 'default': turn that "
                     "user off, or give it a password",
@@ -207,7 +267,14 @@ std::string UserSet::encode() const {
   std::string text = tenants.encode() + fmt::format("change {}\nrevision {}\n", change, revision);
   for (const auto& [name, entry] : users)
     text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text(Audience::kPeers));
-  for (const std::string& name : deleted) text += fmt::format("deleted {}\n", name);
+  // Retired names are sent as deleted users, which every release understands. The user `default`, which cannot be
+  // deleted, ends each of the first two lists.
+  bool has_names = false;
+  for (const std::vector<std::string>* names : {&retired_certificates, &retired, &deleted}) {
+    if (has_names) text += fmt::format("deleted {}\n", kDefaultUser);
+    for (const std::string& name : *names) text += fmt::format("deleted {}\n", name);
+    has_names = has_names || !names->empty();
+  }
   for (const std::string& hash : revoked) text += fmt::format("revoke {}\n", hash);
   for (const std::uint64_t id : requests) text += fmt::format("request {}\n", id);
   return text;
@@ -221,6 +288,8 @@ UserSet UserSet::decode(std::string_view text) {
     const std::string_view kind = words.size() == 2 ? words[0] : "";
     if (kind == "change" || kind == "revision") {
       (kind == "change" ? set.change : set.revision) = parse_uint64(words[1]).value_or(0);
+    } else if (kind == "deleted" && words[1] == kDefaultUser) {
+      set.retired_certificates = std::exchange(set.retired, std::exchange(set.deleted, {}));
     } else if (kind == "deleted") {
       set.deleted.emplace_back(words[1]);
     } else if (kind == "request") {

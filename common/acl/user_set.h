@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,6 +35,12 @@ struct UserSet {
   TenantTable tenants;
   // The users that commands have deleted since the users file was last applied, oldest first.
   std::vector<std::string> deleted;
+  // The names of users that are gone, oldest first. A line of --password-file with such a name admits nobody,
+  // because the user's rules no longer limit it. See is_retired().
+  std::vector<std::string> retired;
+  // The names of certificates that have lost their user, oldest first. Such a certificate would otherwise have
+  // the rights of `default`, or all rights of its role.
+  std::vector<std::string> retired_certificates;
   // The revoked public keys, each as "sha256:" and the key's hash.
   std::set<std::string, std::less<>> revoked;
   // The ids and times of recent changes, oldest first. See record_request().
@@ -41,7 +48,15 @@ struct UserSet {
   // True if the set had lines that only a later release understands. This process must not change such a set.
   bool is_partial = false;
 
-  bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
+  bool empty() const {
+    return users.empty() && revoked.empty() && tenants.all().empty() && deleted.empty() && retired.empty() &&
+           retired_certificates.empty();
+  }
+  // Returns true if a user of this name was deleted, and has not been defined again.
+  bool is_retired(std::string_view name) const;
+  bool is_retired_certificate(std::string_view name) const;
+  // Returns true if every client certificate may log in as `default`.
+  bool is_default_open() const;
   // Returns true if commands have changed users or tenants since the users file was last applied.
   bool has_edits() const;
   // Returns true if this set has users or revocations that replace those which a restore left out.
@@ -53,13 +68,19 @@ struct UserSet {
   // The following functions implement the ACL commands. An error's message is the reply for the client. After
   // an error, the caller must discard the set.
   Result<void> set_user(std::string_view name, Words rules);
-  // Returns false if there was no such user.
+  // Returns false if there was no such user. The name is retired even then, because the password file of any
+  // process may have it.
   Result<bool> delete_user(std::string_view name);
   Result<void> set_tenant(std::string_view name, Words settings);
   // Removes a tenant and deletes its users, but keeps its keys. Returns false if there was no such tenant.
   Result<bool> remove_tenant(std::string_view name);
   // Discards a removed tenant together with its keys. Returns false if there was no such tenant.
   Result<bool> drop_tenant(std::string_view name);
+  // Retires the names that this set has lost since `before`, and releases those that it has defined again. Every
+  // change must end with this call. At limits::kRetiredNamesBytesMax, the oldest names are forgotten: first those
+  // that `is_in_password_file` does not know, and then those of certificates.
+  void retire_names_of(const UserSet& before,
+                       const std::function<bool(std::string_view)>& is_in_password_file);
   // Checks the conditions that involve the whole set. The error is a message without an error code.
   Result<void> check() const;
   // Like check(), for a set that is to replace `before`. In addition, the set may grow beyond

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/linear_search.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
 
@@ -46,9 +47,17 @@ Result<void> parse_tenant(Words words, UserSet& set) {
   return set.tenants.check();
 }
 
-// The revision is written as "# revision 12", so that Redis treats it as a comment.
+constexpr std::string_view kRetiredWord = "retired-user:";
+constexpr std::string_view kRetiredCertificateWord = "retired-certificate:";
+
+// The revision and the retired names are written like "# revision 12", so that Redis treats them as comments.
 Result<void> parse_comment(std::string_view text, UserSet& set) {
   const std::vector<std::string_view> words = words_of(text);
+  if (words.size() == 2 && (words[0] == kRetiredWord || words[0] == kRetiredCertificateWord)) {
+    if (words[1] == kDefaultUser) return Error{"the user 'default' cannot be retired"};
+    (words[0] == kRetiredWord ? set.retired : set.retired_certificates).emplace_back(words[1]);
+    return check_user_name(words[1]);
+  }
   if (words.size() != 2 ||
       !(equals_ignore_case(words[0], "revision") || equals_ignore_case(words[0], "revision:")))
     return {};
@@ -167,6 +176,31 @@ bool is_changed_by_command(const UserSet& running, const Subject& subject) {
                                       : std::count(running.deleted.begin(), running.deleted.end(), name) > 0;
 }
 
+// Returns true if `user` may admit a client, or allow something, that `other` does not.
+bool is_more_open(const User& user, const User& other) {
+  if (!user.is_on()) return false;
+  const bool has_other_password = std::ranges::any_of(
+      user.password_hashes(),
+      [&other](const std::string& hash) { return !contains(other.password_hashes(), hash); });
+  return !other.is_on() || !other.allows_all_of(user) || user.tenant() != other.tenant() ||
+         (user.is_admin() && !other.is_admin()) ||
+         (user.logs_in_by_certificate() && !other.logs_in_by_certificate()) ||
+         ((has_other_password || user.needs_no_password()) && !other.needs_no_password());
+}
+
+std::string why_file_is_outdated(const UserSet& running, const UserSet& file) {
+  const std::string difference = describe_difference(running, file);
+  if (file.revision == 0 || file.revision >= running.revision || difference.empty()) return {};
+  return fmt::format("it has revision {}, but the cluster runs revision {}, which differs in {}",
+                     file.revision, running.revision, difference);
+}
+
+// An empty or truncated file must not open the cluster to everybody.
+std::string why_file_is_truncated(const UserSet& running, const UserSet& file) {
+  if (!running.users.contains(kDefaultUser) || file.users.contains(kDefaultUser)) return {};
+  return "it has no line for the user 'default', which could then do everything; add one";
+}
+
 }  // namespace
 
 Result<UserSet> parse_users_file(std::string_view bytes) {
@@ -189,6 +223,12 @@ std::string format_users_file(const UserSet& set, std::uint64_t revision) {
   }
   for (const auto& [name, entry] : set.users) text += as_line_of_file(entry.user->text());
   for (const std::string& hash : set.revoked) text += fmt::format("revoke {}\n", hash);
+  for (const auto& [word, names] : {std::pair(kRetiredWord, &set.retired),
+                                    std::pair(kRetiredCertificateWord, &set.retired_certificates)}) {
+    for (const std::string& name : *names) {
+      if (check_plain_text(name)) text += fmt::format("# {} {}\n", word, name);
+    }
+  }
   return text;
 }
 
@@ -205,11 +245,8 @@ std::string why_file_refused(const UserSet& running, const UserSet& file, const 
     if (!file.revoked.contains(hash))
       return fmt::format("it would undo a revocation: add the line `revoke {}`, or use ACL UNREVOKE", hash);
   }
-  if (file.revision != 0 && file.revision < running.revision) {
-    return fmt::format("it has revision {}, but the cluster runs revision {}, which differs in {}",
-                       file.revision, running.revision, difference);
-  }
-  if (basis == nullptr) return {};
+  if (std::string why = why_file_is_outdated(running, file); !why.empty()) return why;
+  if (basis == nullptr) return why_file_is_truncated(running, file);
   const bool is_higher = file.revision > running.revision;
   std::set<Subject> undone = differing_subjects(running, file);
   std::erase_if(undone, [&](const Subject& name) {
@@ -224,10 +261,7 @@ std::string why_file_refused(const UserSet& running, const UserSet& file, const 
   if (file.revision != 0 && !is_higher)
     return fmt::format("it changes {}, but not its revision: give it revision {}", difference,
                        running.revision + 1);
-  // An empty or truncated file must not open the cluster to everybody.
-  if (running.users.contains(kDefaultUser) && !file.users.contains(kDefaultUser))
-    return "it has no line for the user 'default', which could then do everything; add one";
-  return {};
+  return why_file_is_truncated(running, file);
 }
 
 void replace_by_file(UserSet& next, const UserSet& file) {
@@ -244,6 +278,31 @@ void replace_by_file(UserSet& next, const UserSet& file) {
   next.deleted.clear();
   next.revoked = file.revoked;
   next.revision = std::max(next.revision, file.revision);
+  for (const auto names : {&UserSet::retired, &UserSet::retired_certificates}) {
+    for (const std::string& name : file.*names) {
+      if (!contains(next.*names, name)) (next.*names).push_back(name);
+    }
+  }
+}
+
+Result<UserSet> users_at_start(const UserSet& kept, const UserSet& file) {
+  if (kept.change == 0) return file;
+  for (const std::string& why : {why_file_is_truncated(kept, file), why_file_is_outdated(kept, file)}) {
+    if (!why.empty()) return Error{why};
+  }
+  UserSet next = kept;
+  ++next.change;
+  replace_by_file(next, file);
+  next.revoked.insert(kept.revoked.begin(), kept.revoked.end());
+  for (const std::string& name : kept.deleted) {
+    if (next.users.erase(name) > 0) next.deleted.push_back(name);
+  }
+  for (auto& [name, entry] : next.users) {
+    const UserSet::Entry* before = kept.find(name);
+    if (before != nullptr && before->is_edited && is_more_open(*entry.user, *before->user)) entry = *before;
+  }
+  if (const Result<void> good = next.check(); !good) return good.error();
+  return next;
 }
 
 }  // namespace ringhold::acl

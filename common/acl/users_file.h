@@ -31,5 +31,9 @@ std::string why_file_refused(const UserSet& running, const UserSet& file, const 
 // Replaces the users in `next` with the content of the file. `next` is a copy of the running set that already
 // has its new change number.
 void replace_by_file(UserSet& next, const UserSet& file);
+// Returns the users of a standalone server that starts with `file`, and had the users `kept` when it stopped. The
+// file applies, except that it gives nothing back that a command has taken away. Fails if the file must not be
+// applied at all.
+Result<UserSet> users_at_start(const UserSet& kept, const UserSet& file);
 
 }  // namespace ringhold::acl

@@ -28,6 +28,10 @@ void set_unrestricted(ClientState& client, Login login, std::string_view name, R
   set_tenant(client, nullptr);
 }
 
+bool is_retired(const acl::UserSet& users, const ClientState& client) {
+  return client.certificate_role != Role::kNode && users.is_retired_certificate(client.certificate_name);
+}
+
 }  // namespace
 
 void UserDirectory::install_users(acl::UserSetPtr users, const Clock& clock) {
@@ -82,6 +86,26 @@ const UserEntry* UserDirectory::user_of_certificate(const ClientState& client) c
   return entry != nullptr && entry->user->logs_in_by_certificate() ? entry : nullptr;
 }
 
+// Returns the tenant whose name, or whose user's name, the client's certificate has, or an empty string. An
+// administrator's certificate belongs to a tenant only by the rule `cert`, so that a new tenant cannot lock it out.
+std::string_view UserDirectory::tenant_of_certificate(const ClientState& client) const {
+  if (const UserEntry* named = user_of_certificate(client)) return named->user->tenant();
+  if (client.certificate_role != Role::kClient) return {};
+  const UserEntry* entry = users_->find(client.certificate_name);
+  if (entry != nullptr && !entry->user->tenant().empty()) return entry->user->tenant();
+  const Tenant* tenant = users_->tenants.find(client.certificate_name);
+  return tenant != nullptr ? tenant->name : std::string_view();
+}
+
+// Returns true if the client's certificate admits it as this user, provided that the user needs no password. A
+// tenant's certificate does so only within its tenant, and a certificate that has lost its user never does.
+bool UserDirectory::may_skip_password(const ClientState& client, const acl::User& user) const {
+  if (client.certificate_role == Role::kNone || !user.needs_no_password() || is_retired(*users_, client))
+    return false;
+  const std::string_view tenant = tenant_of_certificate(client);
+  return tenant.empty() || tenant == user.tenant();
+}
+
 void UserDirectory::log_in(ClientState& client) const {
   set_unrestricted(client, Login::kRole, acl::kDefaultUser, Role::kNone);
   client.logged_in_at = client.last_active_at;
@@ -90,24 +114,17 @@ void UserDirectory::log_in(ClientState& client) const {
   if (const UserEntry* named = user_of_certificate(client)) {
     if (named->user->is_on()) set_user(client, Login::kCertificate, *named);
   } else if (client.certificate_role >= Role::kAdmin) {
-    client.role = client.certificate_role;
-  } else if (fallback.user->is_on() && fallback.user->needs_no_password()) {
+    if (!is_retired(*users_, client)) client.role = client.certificate_role;
+  } else if (fallback.user->is_on() && may_skip_password(client, *fallback.user)) {
     set_user(client, Login::kDefault, fallback);
   }
 }
 
 bool UserDirectory::log_in(ClientState& client, std::string_view name, std::string_view password) const {
   if (is_revoked(client)) return false;
-  const bool has_certificate = client.certificate_role != Role::kNone;
-  const UserEntry* named = user_of_certificate(client);
   if (const auto found = users_->users.find(name); found != users_->users.end()) {
     const acl::User& user = *found->second.user;
-    // A tenant's certificate cannot log in as a passwordless user outside its tenant.
-    const bool is_confined =
-        named != nullptr && !named->user->tenant().empty() && named->user->tenant() != user.tenant();
-    if (!(user.has_password(password) || (user.needs_no_password() && has_certificate && !is_confined)) ||
-        !user.is_on())
-      return false;
+    if (!(user.has_password(password) || may_skip_password(client, user)) || !user.is_on()) return false;
     set_user(client, Login::kPassword, found->second);
     client.logged_in_at = client.last_active_at;
     client.password_hash = sha256_hex(password);
@@ -115,13 +132,15 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
   }
   // As in Redis, the default user accepts any password if no passwords are set. Many clients have a leftover
   // password in their settings.
-  if (name == acl::kDefaultUser && has_certificate && !local_users_.has_passwords()) {
+  if (name == acl::kDefaultUser && !local_users_.has_passwords() &&
+      may_skip_password(client, *users_->find(name)->user)) {
     log_in(client);
     return true;
   }
   const std::optional<Role> role = local_users_.check(name, password);
-  if (role) set_unrestricted(client, Login::kLocal, name, *role);
-  return role.has_value();
+  if (!role || users_->is_retired(name)) return false;
+  set_unrestricted(client, Login::kLocal, name, *role);
+  return true;
 }
 
 // Returns false, so that the client is disconnected, if the new users would move the client to another
@@ -146,19 +165,28 @@ bool UserDirectory::renew(ClientState& client, bool are_first) const {
 bool UserDirectory::renew_user(ClientState& client, bool are_first) const {
   if (client.login == Login::kHealthPort) return true;
   const bool is_implicit = client.login == Login::kDefault || client.login == Login::kCertificate;
-  const bool is_named_now = client.login == Login::kDefault && user_of_certificate(client) != nullptr;
+  const bool is_named_now = client.login == Login::kDefault &&
+                            (user_of_certificate(client) != nullptr || is_retired(*users_, client) ||
+                             !tenant_of_certificate(client).empty());
   if (client.login == Login::kRole || is_named_now || (are_first && is_implicit)) {
     log_in(client);
     return !is_revoked(client);
   }
+  if (is_revoked(client)) return false;
+  if (client.login == Login::kLocal) return renew_local_user(client);
   const UserEntry* entry =
       client.login == Login::kCertificate ? user_of_certificate(client) : users_->find(client.user);
-  const bool is_same = client.login == Login::kLocal
-                           ? !users_->users.contains(client.user)
-                           : entry != nullptr && entry->created == client.user_created &&
-                                 !was_login_outdated(client, *entry->user);
-  if (!is_same || is_revoked(client)) return false;
-  if (client.login != Login::kLocal) set_user(client, client.login, *entry);
+  if (entry == nullptr || entry->created != client.user_created || was_login_outdated(client, *entry->user))
+    return false;
+  set_user(client, client.login, *entry);
+  return true;
+}
+
+// As for other users, a new password closes no connection. So the role may fall, but must not rise.
+bool UserDirectory::renew_local_user(ClientState& client) const {
+  const std::optional<Role> role = local_users_.role_of(client.user);
+  if (!role || users_->users.contains(client.user) || users_->is_retired(client.user)) return false;
+  client.role = std::min(client.role, *role);
   return true;
 }
 

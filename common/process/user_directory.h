@@ -28,7 +28,12 @@ class UserDirectory {
   AclLog& log() const { return log_; }
   TenantMeters& meters() const { return meters_; }
   bool has_user(std::string_view name) const {
-    return users_->find(name) != nullptr || local_users_.has_user(name);
+    return users_->find(name) != nullptr || (local_users_.has_user(name) && !users_->is_retired(name));
+  }
+  // Returns true once after --password-file has changed. The owner must then call RespSession::on_users_changed().
+  bool take_change_of_passwords() {
+    const std::uint64_t version = local_users_.version();
+    return std::exchange(passwords_version_, version) != version;
   }
   // Returns true if the default user has no password, so that `AUTH password` can only be a mistake.
   bool has_no_default_password() const;
@@ -62,13 +67,17 @@ class UserDirectory {
   bool was_login_outdated(const ClientState& client, const acl::User& user) const;
   void set_user(ClientState& client, Login login, const acl::UserSet::Entry& entry) const;
   bool renew_user(ClientState& client, bool are_first) const;
+  bool renew_local_user(ClientState& client) const;
   const acl::UserSet::Entry* user_of_certificate(const ClientState& client) const;
+  std::string_view tenant_of_certificate(const ClientState& client) const;
+  bool may_skip_password(const ClientState& client, const acl::User& user) const;
 
   const Authenticator& local_users_;
   AclLog& log_;
   TenantMeters& meters_;
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
   std::optional<std::chrono::milliseconds> users_timeout_;
+  std::uint64_t passwords_version_ = local_users_.version();
   MonoTime outdated_since_ = MonoTime::max();  // The time since which the previous set of users was outdated.
 };
 

@@ -23,6 +23,7 @@ void reply_texts(ReplyWriter& reply, const Texts& texts) {
 std::map<std::string, std::string> user_lines(const UserDirectory& directory) {
   std::map<std::string, std::string> lines;
   for (const auto& [name, role] : directory.local_users().users()) {
+    if (directory.users().is_retired(name)) continue;
     lines[name] = fmt::format("user {} on #... sanitize-payload ~* &* +@all{}", name,
                               role == Role::kAdmin ? "" : " -@admin");
   }

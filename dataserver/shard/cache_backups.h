@@ -56,6 +56,8 @@ class CacheBackups final : public ShardBackups {
   bool writes_must_wait() { return job_->writes_must_wait(); }
   // Null until restore() has succeeded.
   const BackupJob* job() const { return job_.get(); }
+  // Returns the last topology that was applied to the keys, even before a restart, or null.
+  const TopologyPtr& topology() const { return identity_.topology(); }
   CacheJournal& journal() { return journal_; }
   void report_waits(WaitReport& waits) const;
 

@@ -217,11 +217,11 @@ def a_password_file_that_the_next_start_refuses_is_reported_at_once():
 
 @case(
     variants={
-        "truncated": ("", "has no line for the user 'default'"),
-        "older": ("# revision 1\n" + USERS, "although a running server would refuse the file; they differ in user 'shop'"),
+        "truncated": ("", "it has no line for the user 'default'"),
+        "older": ("# revision 1\n" + USERS, "it has revision 1, .* differs in user 'shop'"),
     }
 )
-def a_users_file_that_was_refused_is_reported_at_the_next_start(text_and_warning):
+def a_users_file_that_was_refused_is_refused_at_the_next_start(text_and_warning):
     text, warning = text_and_warning
     users = private_file("users.acl", USERS)
     with standalone("--acl-file", users, "--data-dir", workspace.new_folder("data")) as server:
@@ -232,7 +232,10 @@ def a_users_file_that_was_refused_is_reported_at_the_next_start(text_and_warning
         server.wait_log("users.acl is not applied")
         server.stop()
         mark = server.log_size()
-        server.start().wait_log("warning .*users.acl.*" + warning, mark)
+        server.start().wait_log("users.acl is not applied: " + warning, mark)
+        assert ask(server, "AUTH", "shop", "secret") == "OK"
+        users.write_text("# revision 3\n" + USERS)
+        eventually(lambda: ask(server, "AUTH", "shop", "secret") != "OK", "the corrected file is applied")
 
 
 def expect_in_status(cluster, node, words):

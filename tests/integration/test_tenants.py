@@ -196,6 +196,7 @@ def keys_stay_until_the_tenant_is_dropped(make):
             assert "memory=2gb eviction=noeviction rate=9" in tenant("set shop --rate 9")
             assert "keys stay" in tenant("remove shop") and shop.closed_within(5)
         assert "tenant drop" in tenant("add next", 1)
+        assert "tenant set shop" in tenant("add shop", 1) and tenant("set shop")
         with added("shop") as shop:
             assert shop.command("GET", "k") == b"v"
         assert tenant("remove shop") and "deleted the keys" in tenant("drop shop")

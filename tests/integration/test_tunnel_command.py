@@ -6,6 +6,7 @@ import socket
 import sys
 import urllib.parse
 
+from harness import certs as certificates
 from harness import npm, workspace
 from harness.case import case
 from harness.cluster import Cluster, standalone
@@ -129,16 +130,19 @@ def no_reply_is_skipped_at_a_reset():
             assert program.closed_within(5) and server.redis().exists("k")
 
 
-@case()
-def the_lines_of_tenant_add_work_as_printed():
-    with Cluster(1) as cluster:
-        define(cluster.proxy, "default off")
+@case(variants={"default_on": "default on", "default_off": "default off"})
+def the_lines_of_tenant_add_work_as_printed(default):
+    with Cluster(1, certs=certificates.make_certs(workspace.new_folder("certs"), "--user", "shop")) as cluster:
+        define(cluster.proxy, default)
         environment = {"RINGHOLD_CERTS": str(cluster.certs.folder)}
         added = run([workspace.CLIENT, "-p", cluster.proxy.port, "tenant", "add", "shop"], env=environment).stdout
         direct, tunnelled = re.findall(r"^  (.+)$", added, re.MULTILINE)
-        assert "admin." not in added and run(["sh", "-c", direct + " INCR n"]).stdout == "1\n"
-        assert run(["sh", "-c", tunnelled.replace("COMMAND", "sh -c 'redis-cli -u $REDIS_URL INCR n'")], env=environment).stdout == "2\n"
-        with logged_in(cluster.proxy, "shop", re.search(r"^password +(\w+)", added, re.MULTILINE)[1]) as shop:
+        password = re.search(r"^password +(\w+)", added, re.MULTILINE)[1]
+        assert "admin." not in added and "client." not in added and password not in direct + tunnelled
+        environment.update({name: password for name in ("REDISCLI_AUTH", "RINGHOLD_PASSWORD") if name in added})
+        assert run(["sh", "-c", direct + " INCR n"], env=environment).stdout == "1\n"
+        assert run(["sh", "-c", tunnelled.replace("COMMAND", "sh -c 'env -u REDISCLI_AUTH redis-cli -u $REDIS_URL INCR n'")], env=environment).stdout == "2\n"
+        with logged_in(cluster.proxy, "shop", password) as shop:
             assert shop.command("GET", "n") == b"2"
 
 

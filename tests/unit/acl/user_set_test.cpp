@@ -133,12 +133,62 @@ TEST_CASE("users file: it undoes neither a command nor a revocation") {
   UserSet running = basis;
   CHECK(why_file_refused(running, edited, &basis).empty());
   CHECK(why_file_refused(running, file_of(""), &basis).starts_with("it has no line for the user 'default'"));
+  CHECK(!why_file_refused(running, file_of(""), nullptr).empty());
   REQUIRE(running.delete_user("a").value());
   CHECK(why_file_refused(running, edited, &basis)
             .starts_with("it would undo what was changed elsewhere in user 'a'"));
   CHECK(why_file_refused(running, edited, nullptr).empty());
   running.revoked = file_of(kRevocation).revoked;
   CHECK(why_file_refused(running, edited, nullptr).starts_with("it would undo a revocation"));
+}
+
+TEST_CASE("users: the names of users that are gone stay retired") {
+  const auto is_known = [](std::string_view name) { return name == "shop"; };
+  UserSet set = file_of("user default off\nuser shop on\nuser billing on cert\nuser ops on cert\n");
+  const auto change = [&](const auto& edit) {
+    UserSet next = set;
+    edit(next);
+    next.retire_names_of(set, is_known);
+    set = UserSet::decode(next.encode());
+    REQUIRE(!set.is_partial);
+  };
+  change([](UserSet& next) { REQUIRE(next.delete_user("shop").value()); });
+  change([](UserSet& next) { replace_by_file(next, file_of("user default off\nuser ops on\n")); });
+  CHECK(!set.has_edits());
+  CHECK(set.retired == std::vector<std::string>{"shop", "billing"});
+  CHECK(set.retired_certificates == std::vector<std::string>{"billing", "ops"});
+  CHECK(file_of(format_users_file(set, 0)).retired_certificates == set.retired_certificates);
+
+  SUBCASE("until they are defined again") {
+    change([](UserSet& next) {
+      replace_by_file(next, file_of("user default off\nuser shop\nuser ops cert\n"));
+    });
+    CHECK(set.retired == std::vector<std::string>{"billing"});
+    CHECK(set.retired_certificates == std::vector<std::string>{"billing"});
+  }
+  SUBCASE("however many other users come and go") {
+    change([](UserSet& next) {
+      for (int i = 0; i < 1000; ++i)
+        REQUIRE(next.delete_user(std::string(200, 'x') + std::to_string(i)).ok());
+    });
+    CHECK(set.encode().size() < limits::kRetiredNamesBytesMax + 1000);
+    CHECK(set.is_retired("shop"));
+    CHECK(!set.is_retired("billing"));
+    CHECK(set.is_retired_certificate("billing"));
+  }
+}
+
+TEST_CASE("users file: a start gives nothing back that was taken away") {
+  const std::string text = "# revision 2\nuser default off\nuser a on ~*\nuser b on\nuser c on >old\n";
+  UserSet kept = file_of(text);
+  CHECK(!users_at_start(kept, file_of("")));
+  CHECK(!users_at_start(kept, file_of("# revision 1\nuser default off\n")));
+  const std::string_view rotate[] = {"resetpass", ">new"};
+  const std::string_view widen[] = {"+get"};
+  REQUIRE((kept.set_user("c", rotate) && kept.set_user("a", widen) && kept.set_user("d", {}) &&
+           kept.delete_user("b")));
+  const UserSet started = *users_at_start(kept, file_of(text + "user e on\n"));
+  CHECK(describe_difference(started, kept) == "user 'a', user 'd', user 'e'");
 }
 
 TEST_CASE("users file: only a higher revision changes users") {
