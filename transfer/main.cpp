@@ -1,5 +1,6 @@
 // ringhold-transfer: carries out `ringhold backup`, `restore`, `undo-flush`, `import`, `verify` and `export`.
 #include <fmt/format.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #include "common/loop/process.h"
 #include "common/loop/signals.h"
 #include "common/net/reactor.h"
+#include "common/tls/certificate.h"
 #include "common/tls/certificate_files.h"
 #include "common/tls/certificate_reloader.h"
 #include "transfer/commands/program.h"
@@ -124,6 +126,9 @@ Result<Report> carry_out(Options options) {
   if (!work_dir) return work_dir.error();
   if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
   options.request.load.records_total_keys = true;
+  if (const X509* own =
+          tls.context() != nullptr ? SSL_CTX_get0_certificate(tls.context()->client()) : nullptr)
+    options.request.certificate_name = certificate_exact_name(own);
   Reactor reactor(std::make_shared<ProcessResources>(), tls.context());
   // A command with --follow may outlive its certificate, so it reloads the certificate files.
   std::optional<CertificateReloader> certificates;

@@ -1,4 +1,4 @@
-"""After a disaster: users come back or are missed aloud, stuck jobs show, loads run side by side, and refusals say what works."""
+"""After a disaster: users come back, stuck jobs show, loads run side by side, and refusals say what works."""
 
 import contextlib
 import functools
@@ -62,26 +62,17 @@ def stalled_restore(node):
 # --- Users ---
 
 
-@case(timeout=90, variants={"brought_back": "--users", "waived": "--no-users"})
-def users_that_are_left_out_are_missed(option):
+@case(timeout=90)
+def users_are_left_out_only_on_request():
     archive = archive_with_users()
-    with ReplicatedCluster(1, 1) as cluster:
+    with Cluster(1) as cluster:
         node = cluster.proxy
-        expect_words(" ".join(done(node, "restore", archive)["warnings"]), "2 users and 1 revocation", "--users")
-        with cluster["a1"].connect("admin") as admin:
-            assert admin.command("SAVE") == "OK"
-        cluster["a1"].kill()
-        cluster["a1"].start()
-        cluster.wait_whole()
-        expect_words(eventually(lambda: warnings(cluster, "users"), "the status warns")[0], "--users", "--no-users")
-        assert node.ringhold("status", "--check").returncode == 1
-        if option == "--users":
-            assert done(node, "restore", archive, option)["users"] == 2
-            assert AsUser(node, "app").redis().get("card") == b"4111"
-        else:
-            assert done(node, "restore", option)["waived"] and not done(node, "restore", option)["waived"]
-        eventually(lambda: not warnings(cluster, "users"), "the warning ends")
-        assert cluster.status()["job"] is None
+        assert not done(node, "restore", archive, "--no-users")["warnings"]
+        assert says(ask(node, "AUTH", "app", "secret"), "WRONGPASS") and not warnings(cluster, "users")
+        assert not done(node, "restore", "--no-users")["waived"]
+        report = done(node, "restore", archive)
+        assert (report["loaded"], report["users"], report["revocations"]) == (False, 2, 1), report
+        assert AsUser(node, "app").redis().get("card") == b"4111"
 
 
 @case()

@@ -8,7 +8,7 @@ from harness.cluster import Cluster
 from harness.redis_releases import RealRedis
 from harness.replicas import Counting, ReplicatedCluster
 from harness.transfer import Transfer, at, done, now_ms, printed, refused
-from harness.users import AsUser, add_tenant, ask, define, says
+from harness.users import AsUser, add_tenant, ask, define
 from harness.wait import eventually
 
 PLACES = [("shop", 0), ("shop", 3), ("blog", 0), ("default", 0)]
@@ -77,7 +77,7 @@ def a_whole_restore_matches_tenants_by_name(make):
             assert client(node, "native").set("k", "native") and ask(node, f"ACL REVOKE sha256:{'a' * 64}") == "OK"
             assert "would define `tenant shop" in printed(node, "restore", place, "--dry-run")[1] and len(ask(node, "ACL TENANTS")) == 1
             assert done(node, "restore", place, "--replace")["keys"] == len(PLACES)
-            assert says(ask(node, "AUTH shop secret"), "WRONGPASS") and b"memory=50mb" in ask(node, "ACL TENANTS")[-1]
+            assert ask(node, "AUTH shop secret") == "OK" and b"memory=50mb" in ask(node, "ACL TENANTS")[-1]
             assert done(node, "restore", place, "--replace", "--users")["users"] == 2
             expect_all(node)
             assert client(node, "native").get("k") == b"native" and len(ask(node, "ACL REVOKED")) == 1

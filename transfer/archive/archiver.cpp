@@ -14,6 +14,7 @@
 #include "transfer/archive/cache_archiver.h"
 #include "transfer/archive/claims.h"
 #include "transfer/archive/coverage.h"
+#include "transfer/archive/lone_users.h"
 #include "transfer/archive/open_load.h"
 #include "transfer/archive/retention.h"
 #include "transfer/base/report.h"
@@ -73,6 +74,7 @@ class Archiver {
       return run_.store_failed(published.error(), index_failures_);
     if (const Result<void> ready = options_.follows ? Result<void>() : find_target_time(); !ready)
       return ready.error();
+    if (const Result<void> kept = archive_users(); !kept) return kept.error();
     run_.progress.begin("copying");
     auto watcher = tasks_.spawn([this] { watch_layout(); });
     Result<void> ended = options_.follows ? follow() : back_up_once();
@@ -141,6 +143,11 @@ class Archiver {
     }
   }
 
+  Result<void> archive_users() {
+    if (layout_.topology != nullptr || options_.is_temporary) return {};
+    return archive_lone_users(run_.cluster, run_.writer.store(), run_.writer.cluster(), lone_users_);
+  }
+
   void watch_layout() {
     for (;;) {
       const auto is_listed = [this](const std::string& id) {
@@ -164,6 +171,8 @@ class Archiver {
       const bool is_same = layout->topology == nullptr ? layout_.topology == nullptr
                                                        : layout->topology->cluster == run_.writer.cluster();
       if (is_same) layout_ = std::move(*layout);
+      // After a failure, the next poll tries again.
+      if (is_same && options_.follows) static_cast<void>(archive_users());
       // A missing topology is not an error, because a server has none just after it has started.
       if (!is_same && layout->topology != nullptr)
         run_.fatal = Error{fmt::format("{} belongs to another cluster now: repeat the command",
@@ -429,6 +438,7 @@ class Archiver {
   Layout layout_;
   ArchiveRun run_;
   std::set<std::string> first_shards_;
+  std::string lone_users_;  // The users of a standalone server, as this run has stored them.
   // The backup is complete once the archive can restore this time, by the servers' clocks.
   UnixMs target_time_ = 0;
   UnixMs newest_restorable_time_ = 0;  // The newest time that can be restored from the stored indexes.

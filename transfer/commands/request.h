@@ -41,6 +41,7 @@ struct Request {
 
   Verb verb = Verb::kBackup;
   Endpoint cluster;
+  std::string certificate_name;  // The common name in the certificate that this command shows to the cluster.
   // The positional arguments: an archive, files, a Redis URL without its password, or the output file of an
   // export.
   std::vector<std::string> places;

@@ -93,7 +93,7 @@ class HalfLoadedDatabases {
 
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
                               std::set<std::string>& damaged, HalfLoadedDatabases& half, SourceUsers& users,
-                              const std::optional<LostShard>& lost) {
+                              const std::optional<LostShard>& lost, UserRestore& logins) {
   CutRequest cut = context.cut();
   cut.lost = lost;
   if (cut.lost && !context.request.load.selection.chooses_databases())
@@ -148,12 +148,12 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   opened.scope = {.known_empty = selection.targets(/*with_one_redis=*/true),
                   .has_all_functions = !selection.is_partial()};
   opened.selection = std::move(selection);
-  opened.after_check = [&context, &users, &archive = **source](
-                           const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
+  opened.after_check = [&, &archive = **source](const Target& now, const Contents& /*contents*/,
+                                                LoadRun::Options& /*run*/) {
     if (users.text().empty()) users = archive.users_seen();
-    run.left_out_users = left_out_users_to_record(context, users, now.layout);
-    return Result<void>();
+    return logins.read_archive(store, archive, users, is_same_cluster(now, archive.cluster()));
   };
+  opened.before_load = [&logins] { return logins.before_keys(); };
   opened.source = std::move(*source);
   return opened;
 }
@@ -183,15 +183,6 @@ std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectS
   return open_newest_flush(context, target.layout, newest, moment);
 }
 
-// Restores the users after the keys have been loaded. Users come last, because they may take permissions away
-// from the user who runs the restore.
-Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
-  if (!report || !report->failure.empty()) return report;
-  if (const Result<void> done = restore_or_report_users(context, users, *report); !done)
-    report->failure = done.error().message;
-  return report;
-}
-
 Result<Report> restore_archive(const Context& context) {
   const Request& request = context.request;
   const Result<std::unique_ptr<ObjectStore>> store = context.open_store(request.places.front());
@@ -210,15 +201,17 @@ Result<Report> restore_archive(const Context& context) {
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
     SourceUsers users;
+    UserRestore logins(context);
     Result<Report> report =
         load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, half, users, *lost);
+          Result<OpenedSource> cut =
+              open_cut(context, **store, target, moment, damaged, half, users, *lost, logins);
           std::optional<OpenedSource> kept =
               cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
           return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
         });
     if (damaged.size() == known && !half.should_retry(report, users))
-      return with_users(context, users, std::move(report));
+      return logins.after_keys(std::move(report));
   }
 }
 
@@ -235,6 +228,7 @@ Result<Report> restore_server_files(const Context& context) {
   for (const std::string& place : request.places) load.words += "\n" + place;
   HalfLoadedDatabases half(context);
   SourceUsers users;
+  UserRestore logins(context);
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
         open_server_files(context.tasks, request.places, request.partial,
@@ -252,21 +246,18 @@ Result<Report> restore_server_files(const Context& context) {
     if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
       return found.error();
     half.apply_to(selection);
-    const auto after_check = [&](const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
-      run.left_out_users = left_out_users_to_record(context, users, now.layout);
-      return Result<void>();
-    };
+    if (const Result<void> read = logins.read_files(users); !read) return read.error();
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
                         .clock = ClockOffset(),
                         .is_earlier_state = true,
                         .selection = std::move(selection),
-                        .after_check = after_check};
+                        .before_load = [&logins] { return logins.before_keys(); }};
   };
   while (true) {
     Result<Report> report = load_source(context.cluster, context.progress, load, open);
-    if (!half.should_retry(report, users)) return with_users(context, users, std::move(report));
+    if (!half.should_retry(report, users)) return logins.after_keys(std::move(report));
   }
 }
 

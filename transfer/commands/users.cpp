@@ -9,22 +9,43 @@
 
 #include "common/acl/user_set.h"
 #include "common/base/text.h"
+#include "transfer/archive/lone_users.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
+// For a second look at an archive, whose warnings would be about a point in time that is not restored.
+class Silence final : public Progress {
+  void begin(std::string_view /*stage*/) override {}
+  void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) override {}
+  void show(std::string_view /*state*/) override {}
+  void say(std::string_view /*text*/) override {}
+  void warn(std::string_view /*text*/) override {}
+};
+
 acl::UserSet users_of(const Layout& layout) {
   return acl::UserSet::decode(layout.topology != nullptr ? layout.topology->users : "");
 }
 
-// Returns the backup's users. With --tenant, it returns only that tenant's users.
-acl::UserSet selected_users(const Context& context, const SourceUsers& users) {
-  acl::UserSet set = acl::UserSet::decode(users.text());
-  const std::string& only = context.request.load.selection.source_tenant();
-  std::erase_if(set.users,
-                [&only](const auto& one) { return !only.empty() && one.second.user->tenant() != only; });
-  return set;
+Result<acl::UserSet> running_users(Cluster& cluster) {
+  const Result<Layout> layout = cluster.layout();
+  if (!layout) return layout.error();
+  if (layout->topology != nullptr) return users_of(*layout);
+  const Result<std::string> text = ask_lone_users(cluster);
+  if (!text) return text.error();
+  return acl::UserSet::decode(*text);
+}
+
+// A standalone server's tenants have no keys, so they are left out with their users.
+Result<void> take_lone_users(const Result<std::string>& text, BackupUsers& backup) {
+  if (!text) return Error{text.error().message + "; to restore the keys without their users, say --no-users"};
+  if (text->empty()) return {};
+  acl::UserSet set = acl::UserSet::decode(*text);
+  set.tenants = {};
+  std::erase_if(set.users, [](const auto& one) { return !one.second.user->tenant().empty(); });
+  backup = {set, set};
+  return {};
 }
 
 // Applies an ACL command to a dry run's copy of the users. `words` are the command's arguments.
@@ -41,6 +62,9 @@ Result<void> simulate_acl_change(Cluster& cluster, acl::Words words) {
   if (words[0] == "setuser") good = next.set_user(words[1], words.subspan(2));
   if (words[0] == "tenant") good = next.set_tenant(words[1], words.subspan(2));
   if (words[0] == "deltenant") static_cast<void>(next.remove_tenant(words[1]));
+  if (words[0] == "deluser") {
+    for (const std::string_view name : words.subspan(1)) static_cast<void>(next.delete_user(name));
+  }
   if (words[0] == "revoke") next.revoked.emplace(words[1]);
   if (good) good = next.check_change_from(before);
   if (!good) return good;
@@ -49,65 +73,6 @@ Result<void> simulate_acl_change(Cluster& cluster, acl::Words words) {
   set_users(topology, next.encode());
   layout->topology = std::make_shared<const Topology>(std::move(topology));
   cluster.simulate_layout(std::move(*layout));
-  return {};
-}
-
-void warn_of_left_out(const Context& context, const acl::UserSet& set, const acl::UserSet& running,
-                      Report& report) {
-  const auto users = static_cast<std::uint64_t>(std::ranges::count_if(
-      set.users, [&running](const auto& one) { return !running.users.contains(one.first); }));
-  const auto revoked = static_cast<std::uint64_t>(std::ranges::count_if(
-      set.revoked, [&running](const std::string& hash) { return !running.revoked.contains(hash); }));
-  if (users + revoked == 0) return;
-  report.fields.number("users_left_out", users).number("revocations_left_out", revoked);
-  context.progress.warn(fmt::format(
-      "{} and {} of the backup are left out. To bring them back, {} with --users; to do without them, say "
-      "--no-users",
-      counted(users, "user"), counted(revoked, "revocation"),
-      context.request.may_restore_users() ? "repeat the command" : "restore the whole cluster or a tenant"));
-}
-
-Result<void> restore_users(const Context& context, const acl::UserSet& set, const acl::UserSet& running,
-                           Report& report) {
-  if (set.is_partial) return Error{"the users have rules of a later release: upgrade this program"};
-  const std::string& only = context.request.load.selection.source_tenant();
-  std::vector<std::string> lines;
-  // Revocations are restored even for a single tenant, because a restored user's certificate may have been
-  // revoked.
-  for (const std::string& hash : set.revoked) {
-    if (!running.revoked.contains(hash)) lines.push_back("revoke " + hash);
-  }
-  for (const Tenant& tenant : set.tenants.all()) {
-    const Tenant* now = running.tenants.find(tenant.name);
-    if (now != nullptr && !now->is_removed) continue;
-    if (!tenant.is_removed && (only.empty() || tenant.name == only)) lines.push_back("tenant " + tenant.name);
-  }
-  const auto first_user = static_cast<std::ptrdiff_t>(lines.size());
-  std::uint64_t count = 0;
-  for (const auto& [name, entry] : set.users) {
-    if (const auto* now = running.find(name);
-        !only.empty() && now != nullptr && now->user->tenant() != only) {
-      context.progress.warn(
-          fmt::format("user '{}' is left alone: it no longer belongs to this tenant", printable(name)));
-      continue;
-    }
-    ++count;
-    // Skip an unchanged user. Once a command has changed a user, the users file can no longer change that
-    // user.
-    if (running.users.contains(name) && running.find(name)->user->rules_text() == entry.user->rules_text())
-      continue;
-    // The default user goes first, because the rule `cert` is refused while the default user needs no
-    // password.
-    lines.insert(name == acl::kDefaultUser ? lines.begin() + first_user : lines.end(),
-                 fmt::format("setuser {} reset notenant {}", name, entry.user->rules_text()));
-  }
-  const bool is_dry_run = context.request.load.is_dry_run;
-  for (const std::string& line : lines) {
-    if (Result<void> made = change_users(context, line); !made) return made;
-  }
-  report.lines.push_back(
-      fmt::format("{} {}", is_dry_run ? "would define" : "defined", counted(count, "user")));
-  report.fields.number("users", count);
   return {};
 }
 
@@ -130,29 +95,82 @@ Result<void> change_users(const Context& context, const std::string& line) {
   return reply->is_error() ? refusal(reply->text) : Result<void>();
 }
 
-std::optional<LeftOutUsers> left_out_users_to_record(const Context& context, const SourceUsers& users,
-                                                     const Layout& layout) {
-  const acl::UserSet set = selected_users(context, users);
-  const LeftOutUsers left_out = !set.users.empty()     ? LeftOutUsers::kUsers
-                                : !set.revoked.empty() ? LeftOutUsers::kRevocations
-                                                       : LeftOutUsers::kNone;
-  return context.request.no_users || users_of(layout).has_replacement_for(left_out) ? std::nullopt
-                                                                                    : std::optional(left_out);
+Result<void> UserRestore::read_archive(ObjectStore& store, const ArchiveSource& archive,
+                                       const SourceUsers& users, bool is_own) {
+  if (context_.request.no_users) return {};
+  const acl::UserSet set = acl::UserSet::decode(users.text());
+  backup_ = {set, set, is_own};
+  if (!context_.request.to.empty() && !is_own) {
+    CutRequest cut = context_.cut();
+    cut.to.clear();
+    cut.cluster = archive.cluster().hex();
+    Silence silence;
+    const auto end = ArchiveSource::open(context_.tasks, store, silence, cut);
+    acl::UserSet newest = end ? acl::UserSet::decode((*end)->read_users().text()) : acl::UserSet();
+    if (newest.change > set.change) backup_.newest = std::move(newest);
+  }
+  if (backup_.newest.change != 0) return {};
+  Result<void> taken = take_lone_users(archived_lone_users(store, archive.cluster()), backup_);
+  backup_.is_own = is_own;
+  return taken;
 }
 
-Result<void> restore_or_report_users(const Context& context, const SourceUsers& users, Report& report) {
-  const Request& request = context.request;
+// A cache that has left its cluster has newer users than the topology in its backup.
+Result<void> UserRestore::read_files(const SourceUsers& users) {
+  if (context_.request.no_users) return {};
+  const acl::UserSet set = acl::UserSet::decode(users.text());
+  backup_ = {set, set};
+  return take_lone_users(lone_users_of_files(context_.tasks.world().disk, context_.request.places), backup_);
+}
+
+Result<void> UserRestore::before_keys() {
+  if (!plan_ && !(backup_.restored.empty() && backup_.newest.empty())) {
+    const Result<acl::UserSet> running = running_users(context_.cluster);
+    Result<UsersPlan> plan = running ? plan_users(context_.request, backup_, *running) : running.error();
+    if (!plan) return plan.error();
+    plan_ = std::move(*plan);
+    for (const std::string& warning : plan_->warnings) context_.progress.warn(warning);
+  }
+  return plan_ ? execute(plan_->first) : Result<void>();
+}
+
+Result<void> UserRestore::execute(std::vector<std::string>& lines) {
+  for (const std::string& line : lines) {
+    if (Result<void> made = change_users(context_, line); !made) return made;
+  }
+  lines.clear();
+  return {};
+}
+
+Result<Report> UserRestore::after_keys(Result<Report> report) {
+  if (!report || !report->failure.empty()) return report;
+  if (const Result<void> done = finish(*report); !done) report->failure = done.error().message;
+  return report;
+}
+
+Result<void> UserRestore::finish(Report& report) {
+  const Request& request = context_.request;
   if (request.no_users) {
     const Result<bool> waived =
-        request.load.is_dry_run ? false : waive_left_out_users(context.cluster, context.progress);
+        request.load.is_dry_run ? false : waive_left_out_users(context_.cluster, context_.progress);
     return waived ? Result<void>() : waived.error();
   }
-  const acl::UserSet set = selected_users(context, users);
-  if (set.empty() && !request.users) return {};
-  const Result<Layout> layout = context.cluster.layout();
-  if (!layout) return layout.error();
-  if (request.users) return restore_users(context, set, users_of(*layout), report);
-  warn_of_left_out(context, set, users_of(*layout), report);
+  if (Result<void> done = before_keys(); !done) return done;
+  UsersPlan plan = plan_.value_or(UsersPlan());
+  if (Result<void> done = execute(plan.last); !done) return done;
+  if (request.users || plan.users + plan.revocations > 0) {
+    report.lines.push_back(fmt::format("{} {} and {}", request.load.is_dry_run ? "would define" : "defined",
+                                       counted(plan.users, "user"), counted(plan.revocations, "revocation")));
+    report.fields.number("users", plan.users).number("revocations", plan.revocations);
+  }
+  if (plan.users_left_out + plan.revocations_left_out == 0) return {};
+  report.fields.number("users_left_out", plan.users_left_out)
+      .number("revocations_left_out", plan.revocations_left_out);
+  context_.progress.warn(fmt::format(
+      "{} and {} of the backup are left out. To bring them back, {} with --users; to do without them, say "
+      "--no-users",
+      counted(plan.users_left_out, "user"), counted(plan.revocations_left_out, "revocation"),
+      request.may_restore_users() ? "repeat the command" : "restore the whole cluster or a tenant"));
   return {};
 }
 

@@ -3,9 +3,11 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "transfer/archive/source_users.h"
 #include "transfer/commands/context.h"
+#include "transfer/commands/users_plan.h"
 
 namespace ringhold::transfer {
 
@@ -13,17 +15,33 @@ namespace ringhold::transfer {
 // command, and continues as if it had been executed.
 Result<void> change_users(const Context& context, const std::string& line);
 
-// Returns what the shards should record about the backup's users, so that they can warn until the cluster has
-// users. This applies with --users too, because a restore may be killed before it has defined the users.
-std::optional<LeftOutUsers> left_out_users_to_record(const Context& context, const SourceUsers& users,
-                                                     const Layout& layout);
+// The users' part of one attempt to restore. The users are in force before the first key is loaded. Only the user who
+// runs the restore is changed afterwards, because the backup may take its rights away.
+class UserRestore {
+ public:
+  explicit UserRestore(const Context& context) : context_(context) {}
 
-// Called after the keys are loaded. With --users, it defines the backup's users and revocations. With
-// --no-users, it clears the warning about them. Otherwise it warns about the users and revocations that the
-// cluster lacks.
-Result<void> restore_or_report_users(const Context& context, const SourceUsers& users, Report& report);
+  // Call one of these two functions when the source has been opened. `users` are those of the source's topology.
+  // `is_own` is true if the archive is of the cluster that is being restored.
+  Result<void> read_archive(ObjectStore& store, const ArchiveSource& archive, const SourceUsers& users,
+                            bool is_own);
+  Result<void> read_files(const SourceUsers& users);
 
-// Implements `restore --no-users` without a source, which only clears the warning.
+  Result<void> before_keys();
+  // Also does the work of before_keys() if no key had to be loaded, as in a dry run.
+  Result<Report> after_keys(Result<Report> report);
+
+ private:
+  Result<void> execute(std::vector<std::string>& lines);
+  Result<void> finish(Report& report);
+
+  const Context& context_;
+  BackupUsers backup_;
+  std::optional<UsersPlan> plan_;
+};
+
+// Implements `restore --no-users` without a source, which only clears the warning that a restore of an earlier
+// release has left.
 Result<Report> waive_users(const Context& context);
 
 }  // namespace ringhold::transfer

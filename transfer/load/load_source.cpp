@@ -382,14 +382,18 @@ class SourceLoad {
     return fits ? job : nullptr;
   }
 
+  Result<void> prepare_load() const { return opened_.before_load ? opened_.before_load() : Result<void>(); }
+
   Result<std::unique_ptr<LoadRun>> begin_or_resume() {
     if (const LoadJob* job = job_to_resume(); job != nullptr) {
       progress_.say("going on where this command was interrupted");
       note_ = LoadNote::of(*job);
+      if (const Result<void> ready = prepare_load(); !ready) return ready.error();
       return LoadRun::resume(cluster_, target_, options_);
     }
     if (is_partly_done(target_)) return Error{kPartlyDone};
     if (const Result<void> agreed = announce_plan(plan_, request_, progress_); !agreed) return agreed.error();
+    if (const Result<void> ready = prepare_load(); !ready) return ready.error();
     options_.spec.note = note_.encode(request_.records_total_keys ? contents_.keys : 0);
     return LoadRun::begin(cluster_, progress_, options_);
   }

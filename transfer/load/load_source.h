@@ -53,6 +53,8 @@ struct OpenedSource {
   std::function<void(const Target&, const LoadPlan&, Report&)> advise = {};
   // Updates to the shards' records of flushes. See LoadRun::Options::marks.
   std::vector<ShardMark> marks = {};
+  // If set, this is called when the plan has been accepted, before any key is deleted or sent.
+  std::function<Result<void>()> before_load = {};
 };
 
 // Opens the source. `moment` is the point in time of the job that is being resumed, or 0 for a new job.
