@@ -13,12 +13,14 @@ import threading
 import time
 from pathlib import Path
 
-from harness import workspace
-from harness.case import case
+from harness import cgroups, workspace
+from harness.case import Skip, case, note
 from harness.certs import CertSet
 from harness.cluster import Node
 from harness.keyspace import ask, send
 from harness.processes import run
+from harness.replicas import Counting
+from harness.resp import encode
 from harness.wait import eventually
 
 SCRIPTS = workspace.ROOT / "cluster"
@@ -31,6 +33,7 @@ class Place:
         self.folder = workspace.new_folder("up") / "state"
         self.port = workspace.free_port(servers + 1)
         self.certs = workspace.new_folder("up-certs")
+        self.prefix = []  # the words before each script
         self.env = {
             "RINGHOLD_CLUSTER_DIR": str(self.folder),
             "RINGHOLD_BIN": str(workspace.BIN),
@@ -45,7 +48,7 @@ class Place:
         self.script("down")
 
     def script(self, name, *arguments, timeout=90):
-        return run([SCRIPTS / name, *arguments], timeout, env=self.env)
+        return run([*self.prefix, SCRIPTS / name, *arguments], timeout, env=self.env)
 
     def up(self, *arguments):
         result = self.script("up", "--port", self.port, "--detach", *arguments)
@@ -492,3 +495,65 @@ def the_servers_divide_the_memory():
         place.script("down")
         place.up()
         assert limits(2) == halves
+
+
+# Values that grow do not fit into the gaps of evicted ones.
+SIZES = (1000, 10_000, 200_000)
+GIGABYTE_CLUSTERS = {"durable": ("--shards", "3"), "replicated": ("--shards", "3", "--replicas", "3"), "caches": ("--cache",)}
+
+
+@case(timeout=900, variants=GIGABYTE_CLUSTERS, full_only=True)
+def a_cluster_lives_in_one_gigabyte(shape):
+    """With default settings, it is filled past its memory, and then goes through a crash, a restore and a restart."""
+    def succeed(*words):
+        result = place.script(*words, timeout=300)
+        assert result.returncode == 0, result
+
+    def admin(*words):
+        result = proxy.ringhold(*words, who="admin", timeout=300)
+        assert result.returncode == 0, result
+
+    def fill():
+        """Returns the keys that were acknowledged."""
+        written = set()
+        with proxy.connect(timeout=60) as connection:
+            for turn in range(300):
+                keys = [f"fill:{turn}:{i}" for i in range(4_000_000 // SIZES[turn // 100])]
+                connection.send(b"".join(encode("SET", key, bytes(SIZES[turn // 100])) for key in keys))
+                for key in keys:
+                    reply = connection.reply()
+                    assert reply == "OK" or (not is_cache and str(reply).startswith("OOM")), reply
+                    written.update([key] if reply == "OK" else [])
+        return written
+
+    def stored():
+        return set(proxy.redis().scan_iter("fill:*", 10_000))
+
+    is_cache = "--cache" in shape
+    with cgroups.own_control_groups("memory") as groups, Place(10) as place:
+        if not groups:
+            raise Skip("needs version 1 of cgroups: in version 2, a group with processes cannot limit one below it")
+        (groups["memory"] / "memory.limit_in_bytes").write_text(str(1 << 30))
+        place.prefix = cgroups.joining(groups.values())
+        place.up(*shape)
+        proxy = place.node()
+        with Counting(proxy, may_fail=True) as load:
+            written = fill()
+            kept = stored()
+            assert 0 < len(kept) and (kept < written if is_cache else kept == written)
+            if is_cache:
+                first = place.node()
+                first.port += 1
+                assert first.redis("admin", socket_timeout=120).save()
+            succeed("kill", "--leader", "a")
+            succeed("start")
+            eventually(lambda: len(stored() ^ kept) <= (100 if is_cache else 0), "the keys have survived the crash", 60, 1)
+        note(f"{len(kept)} keys; {load.writes} writes beside them")
+        archive, kept = workspace.new_folder("archive"), stored()
+        admin("backup", archive)
+        admin("restore", archive, "--replace", "--yes")
+        assert stored() == kept
+        succeed("down")
+        place.up()
+        assert stored() == kept
+        assert "oom_kill 0" in (groups["memory"] / "memory.oom_control").read_text()
