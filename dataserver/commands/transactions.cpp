@@ -174,7 +174,7 @@ void execute_queued(CommandContext& context, std::span<const Queued> commands, s
   allowance.fit_whole_reply(context);
 }
 
-bool may_write(const Queued& queued) {
+bool is_queued_write(const Queued& queued) {
   return queued.row->is_write() || (is_script(*queued.row) && !queued.row->is_read_only());
 }
 
@@ -206,7 +206,8 @@ void transact(CommandContext& context) {
         "EXECABORT Transaction discarded because one of its commands needs all shards.");
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   // A durable shard has either a list for the writes, or no way to run scripts.
-  if (context.writes == nullptr && context.scripts != nullptr && std::ranges::any_of(commands, may_write))
+  if (context.writes == nullptr && context.scripts != nullptr &&
+      std::ranges::any_of(commands, is_queued_write))
     return execute_on_cache(context, commands, arguments.caller());
   execute_queued(context, commands, arguments.caller());
 }
