@@ -96,7 +96,7 @@ TEST_CASE("topology codec: a payload with a good checksum is still not trusted")
     const auto decoded = decode_topology(seal_topology_payload(payload, kTopologyFormat + 1));
     REQUIRE_FALSE(decoded.ok());
     CHECK(decoded.error().message ==
-          "the topology has format 7, but this version of Ringhold reads only up to 6; "
+          "the topology has format 8, but this version of Ringhold reads only up to 7; "
           "update this server");
   }
 }
