@@ -185,10 +185,11 @@ MemoryBudget budget_of(const DataServerFlags& flags, std::uint64_t limit) {
   // Buffers and scripts are not divided among servers: they are rarely full, and they limit what a client may
   // send.
   const MemoryBudget usual = memory_budget(kind_of(flags), limit);
-  const MemoryBudget budget{
-      flags.max_memory.value_or(derived_keys_bytes(kind_of(flags), limit, flags.memory_shared_by)),
-      flags.buffer_memory.value_or(usual.buffer_bytes), flags.script_memory.value_or(usual.script_bytes)};
-  if (flags.is_once()) return budget;
+  return {flags.max_memory.value_or(derived_keys_bytes(kind_of(flags), limit, flags.memory_shared_by)),
+          flags.buffer_memory.value_or(usual.buffer_bytes), flags.script_memory.value_or(usual.script_bytes)};
+}
+
+void log_budget(const DataServerFlags& flags, const MemoryBudget& budget, std::uint64_t limit) {
   log::info("the {} {} MB{}: --max-memory is {}mb, --buffer-memory {}mb, --script-memory {}mb",
             limit != 0 ? "cgroup allows" : "machine has", memory_within(limit) / limits::kMiB,
             flags.memory_shared_by > 1 ? fmt::format(" for {} data servers", flags.memory_shared_by) : "",
@@ -196,7 +197,6 @@ MemoryBudget budget_of(const DataServerFlags& flags, std::uint64_t limit) {
             budget.script_bytes / limits::kMiB);
   if (limit != 0 && budget.keys_bytes == 0)
     log::warn("with --max-memory 0, the kernel kills this server when it is full");
-  return budget;
 }
 
 void bound_keys(DataServerOptions& options, const DataServerFlags& flags, std::uint64_t limit) {

@@ -55,6 +55,7 @@ Result<void> check_name(const DataServerFlags& flags);
 
 // Takes each share of memory from its flag, or else derives it from `limit`, which is the cgroup's limit or 0.
 MemoryBudget budget_of(const DataServerFlags& flags, std::uint64_t limit);
+void log_budget(const DataServerFlags& flags, const MemoryBudget& budget, std::uint64_t limit);
 // Sets the options for the memory limit of keys. `limit` is the cgroup's limit or 0.
 void bound_keys(DataServerOptions& options, const DataServerFlags& flags, std::uint64_t limit);
 // Returns the options that do not depend on the memory budget. Precondition: check() has succeeded.

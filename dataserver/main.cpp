@@ -214,6 +214,7 @@ Result<void> serve(const Flags& flags) {
     if (!address) return address.error();
   }
   certificates.release_warnings();
+  if (!flags.is_once()) log_budget(flags, budget, memory_limit);
 
   const SignalWatch reloads(reactor.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();

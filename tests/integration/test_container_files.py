@@ -105,7 +105,8 @@ def servers_json_names_the_services():
     for name, shard in {**SERVERS, **MORE}.items():
         service = compose["services"][name]
         command = " ".join(service["command"])
-        assert f"--name {shard} " in command and command.endswith(f"--advertise {name}:9443"), command
+        assert f"--name {shard} " in command and f"--advertise {name}:9443 " in command, command
+        assert command.endswith(f"--memory-shared-by {len(SERVERS) + (len(MORE) if name in MORE else 0)}"), command
         volume, target = service["volumes"][1].split(":")
         assert "--data-dir data " in command and target == "/ringhold/data", name
         volumes.add(volume)

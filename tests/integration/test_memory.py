@@ -149,9 +149,10 @@ def a_proxy_tells_the_bound():
                 for parameter, value in parameters.items():
                     server.config_set(parameter.replace("_", "-"), value)
 
-        eventually(lambda: told() == (0, "allkeys-lru"), "caches drop keys", 10)
+        derived = cluster["a"].redis().info("memory")["maxmemory"] // MB
+        eventually(lambda: told() == (2 * derived, "allkeys-lru"), "caches drop keys", 10)
         say("a", maxmemory="64mb", maxmemory_policy="noeviction")
-        say("b", maxmemory_policy="volatile-lru")
+        say("b", maxmemory=0, maxmemory_policy="volatile-lru")
         eventually(lambda: told() == (0, "volatile-lru"), "one of them has no bound", 10)
         say("b", maxmemory="32mb", maxmemory_policy="noeviction")
         eventually(lambda: told() == (96, "noeviction"), "both have one", 10)

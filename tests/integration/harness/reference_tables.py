@@ -144,10 +144,13 @@ def flag_table(flags):
     return markdown(["flag", "default", "meaning"], rows)
 
 
+ONLY_AT_DATA_SERVERS = "memory-shared-by"
+
+
 def parameter_table(dataserver, proxy):
     """What CONFIG GET shows, and whether CONFIG SET changes it."""
     at_dataserver, at_proxy = (
-        [[f"`{name}`", *value_cells(connection, name, value)] for name, value in sorted(parameters_of(connection).items())]
+        [[f"`{name}`", *value_cells(connection, name, value)] for name, value in sorted(parameters_of(connection).items()) if name != ONLY_AT_DATA_SERVERS]
         for connection in (dataserver, proxy)
     )
     assert at_dataserver == at_proxy, "a cache and a proxy differ in CONFIG, so the table needs columns for each"
@@ -162,4 +165,5 @@ def parameters_of(connection):
 def value_cells(connection, name, value):
     refusal = connection.command("CONFIG", "SET", name, "?,")  # which none takes
     fixed = isinstance(refusal, ReplyError) and "immutable" in str(refusal)
-    return f"`{value or '(empty)'}`", "no" if fixed else "yes"
+    shown = "derived from the machine" if name == "maxmemory" else f"`{value or '(empty)'}`"
+    return shown, "no" if fixed else "yes"
