@@ -4,6 +4,7 @@
 
 #include "common/command/pop_options.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
@@ -31,6 +32,10 @@ void move_item(CommandContext& context, CommandId id) {
 
   List target(context.store, target_key, context.now, Use::kWrite);
   if (reply_if_wrong_type(context, target)) return;
+  constexpr std::size_t kBulkFramingMax = 16;
+  if (context.store.level() >= kLevelOfWholeResults &&
+      item.size() + kBulkFramingMax > reply_bytes_left(context))
+    return context.reply.error(kTooLargeToReply);
   // A list that is moved around within itself never becomes empty meanwhile; one item stays where it is.
   const bool stays = source_key == target_key && pop->from_front == pop->to_front;
   if (!stays) {

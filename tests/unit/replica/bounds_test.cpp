@@ -209,6 +209,19 @@ TEST_CASE("bounds: an element that does not fit into a reply stays, unless an ea
   }
 }
 
+TEST_CASE("bounds: LMOVE moves no element that it cannot return, unless an earlier release did") {
+  for (const ReleaseLevel level : {kLevelOfSeries, kLevelOfWholeResults}) {
+    BoundedShard shard(level);
+    const bool is_old = level < kLevelOfWholeResults;
+    shard.apply_one({"RPUSH", "l", shard.large});
+    shard.reply_bytes_max = kLarge / 2;
+    CHECK(shard.apply_one({"LMOVE", "l", "m", "LEFT", "LEFT"})
+              .starts_with(is_old ? "-ERR the command was executed" : "-ERR the reply is too large"));
+    CHECK(shard.apply_one({"LLEN", "l"}) == (is_old ? ":0\r\n" : ":1\r\n"));
+    CHECK(shard.agree());
+  }
+}
+
 TEST_CASE_FIXTURE(BoundedShard,
                   "bounds: the reply to any write is bounded, also if its handler does not care") {
   apply({{"XADD", "s", "1-1", "f", large},
