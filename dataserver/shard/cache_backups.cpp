@@ -64,8 +64,6 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
                     "to {0}; to start "
                     "empty, move {1} away",
                     options_.backup_file, previous)};
-  } else {
-    log::info("{} does not exist yet: starting empty", options_.backup_file);
   }
   if (const Result<void> replayed = replay_journal(backup ? &*backup : nullptr); !replayed)
     return replayed.error();
@@ -196,6 +194,7 @@ Result<BackupHeader> CacheBackups::read_file() {
 }
 
 void CacheBackups::begin() {
+  if (!was_file_read_) log::info("{} does not exist yet: starting empty", options_.backup_file);
   if (const TopologyPtr topology = identity_.topology(); topology != nullptr) {
     const Shard* listed = topology->find_shard_at(shard_.placement().self());
     // Backups of earlier releases may lack the shard's name, so identify the shard by this server's address.

@@ -75,11 +75,12 @@ def save_writes_even_without_changes():
 
 
 @case()
-def save_has_no_effect_without_a_file():
+def save_without_a_file_needs_force():
     with Cluster(1) as cluster:
         for server in (cluster.proxy, cluster["a"]):
             assert answer(server, "SHUTDOWN", "ABORT") == "ERR No shutdown in progress."
-            shut_down(server, "SAVE")
+            assert answer(server, "SHUTDOWN", "SAVE").startswith(REFUSED)
+            shut_down(server, "SAVE", "FORCE")
 
 
 @case()
