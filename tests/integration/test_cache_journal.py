@@ -125,6 +125,19 @@ def a_copy_that_is_put_back_is_not_flushed_again(put_back):
 
 
 @case()
+def a_flush_survives_a_crash_although_the_file_is_read_only():
+    cluster, server = lone_cache_with_a_flush()
+    server.kill()
+    cluster.file("a").chmod(0o400)
+    if os.geteuid() == 0:
+        server.command[:0] = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"]
+    send(server.start(), ("FLUSHDB",), database=1)
+    assert "a flush will also apply to a copy" in server.log()
+    server.kill()
+    assert sizes(server.start()) == [0, 0] and ask(server, "DBSIZE", database=2) == 300
+
+
+@case()
 def a_copy_of_the_folder_has_its_flushes():
     cluster, server = lone_cache_with_a_flush()
     server.kill()
