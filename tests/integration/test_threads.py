@@ -21,4 +21,10 @@ def a_small_budget_serves_clients_on_every_thread(threads):
         for client in clients:
             assert list(client.reply()) == [b"invalidate", [b"cached"]]
             client.close()
-        eventually(lambda: writer.command("CLIENT", "LIST").count(b"\n") == 1, "all threads have closed their clients")
+
+        def is_alone():
+            listed = writer.command("CLIENT", "LIST")
+            assert listed.count(b"\n") == 1, listed
+            return True
+
+        eventually(is_alone, "all threads have closed their clients")
