@@ -111,6 +111,7 @@ def keys_keep_their_time_to_live_under_another_clock(seconds):
         done(source, "backup", archive)
         expect_words(refused(source, "export", target.url, "--from", archive)["error"], "clock", "nothing was changed")
         done(source, "export", target.url)
+        done(source, "verify", target.url)
         assert 500 < ask(target, "TTL", "session") <= 601
 
 
@@ -143,8 +144,10 @@ def what_is_deleted_during_the_copy_is_missed(is_library):
 def a_closed_connection_is_resumed():
     with standalone() as source, RealRedis() as target:
         send(source, *ballast(4))
-        with held_export(source, target) as (export, relay):
-            relay.cut()
+        # This is the middle of a transaction. One whose replies are lost is not resumed.
+        with held_export(source, target, after=3 * MB // 2) as (export, relay):
+            assert ask(target, "CLIENT", "KILL", "TYPE", "normal") >= 1
+            relay.release()
             export.report()
         compare(target, source)
 
@@ -215,15 +218,16 @@ def the_plan_knows_how_much_memory_keys_take(release):
     for shape, commands in SHAPES.items():
         with standalone() as source, RealRedis(release) as target:
             send(source, *commands())
-            done(source, "export", target.url)
+            report = done(source, "export", target.url)
+            in_buffer = report["bytes"] if report["keys"] == 1 else 0
             full = used_memory(target)
             send(target, ("FLUSHALL", "SYNC"))
             empty = used_memory(target)
             send(target, ("CONFIG", "SET", "maxmemory", empty + (full - empty) * 6 // 10))
             assert "raise its maxmemory" in refused(source, "export", target.url, "--dry-run")["error"], shape
-            send(target, ("CONFIG", "SET", "maxmemory", full + 200_000))
+            send(target, ("CONFIG", "SET", "maxmemory", full + in_buffer + 200_000))
             done(source, "export", target.url, "--dry-run")
-            send(target, ("CONFIG", "SET", "maxmemory", full + MB))
+            send(target, ("CONFIG", "SET", "maxmemory", full + in_buffer + MB))
             done(source, "export", target.url)
 
 

@@ -1,5 +1,6 @@
 #include "transfer/commands/export_contents.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -58,7 +59,9 @@ class EncodingPass final : public RecordSink {
     contents_.state.has_deadlines = contents_.state.has_deadlines || key.has_deadlines;
     contents_.bytes += key.commands.largest_argument() + record.key.size();
     // The keys of an old archive may have expired, and then take no memory.
-    if (key.end == kNoDeadline || key.end > now_) contents_.memory_bytes += key.memory_bytes;
+    if (key.end == kNoDeadline || key.end > now_) kept_bytes_ += key.memory_bytes;
+    // The server also holds a key's commands in the connection's buffer, which matters if the key is large.
+    contents_.memory_bytes = std::max(contents_.memory_bytes, kept_bytes_ + key.commands.bytes().size());
     const std::vector<std::string>& labels = key.commands.labels();
     for (std::size_t i = 1; i < labels.size(); ++i)
       contents_.further_commands.insert(labels[i].substr(0, labels[i].find(' ')));
@@ -70,6 +73,7 @@ class EncodingPass final : public RecordSink {
   UnixMs now_;
   RedisSender* sender_;
   ExportContents contents_;
+  std::uint64_t kept_bytes_ = 0;  // The memory of the keys so far.
   bool has_warned_of_stream_losses_ = false;
 };
 

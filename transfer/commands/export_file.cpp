@@ -5,8 +5,9 @@
 #include <filesystem>
 #include <optional>
 #include <utility>
+#include <vector>
 
-#include "common/formats/crc64.h"
+#include "common/base/checksum.h"
 #include "common/reactor/file_replacement.h"
 #include "transfer/commands/export_destination.h"
 #include "transfer/commands/export_misfits.h"
@@ -130,6 +131,11 @@ class FileDestination final : public ExportDestination {
   }
 
  private:
+  struct Piece {
+    std::size_t bytes = 0;
+    std::uint64_t checksum = 0;
+  };
+
   std::string lock_path() const { return replacement_.target() + ".export-lock"; }
 
   void remove(const std::string& path) {
@@ -186,19 +192,17 @@ class FileDestination final : public ExportDestination {
         path)};
   }
 
-  // The final look reads the whole file before it takes the place of an older one. The CRC of a text that is followed
-  // by its CRC is 0.
+  // The final look reads the whole file before it takes the place of an older one. It does not use the file's own CRC,
+  // which would take a fifth of the export's time.
   Result<void> check_written(const std::string& path) const {
-    std::uint64_t checksum = 0;
     std::uint64_t offset = 0;
-    while (offset <= encoded_bytes_) {
-      const Result<std::string> piece = read(path, offset, limits::kMiB);
-      if (!piece) return piece.error();
-      if (piece->empty()) break;
-      checksum = rdb::crc64(*piece, checksum);
-      offset += piece->size();
+    for (const Piece& piece : written_pieces_) {
+      const Result<std::string> bytes = read(path, offset, piece.bytes);
+      if (!bytes) return bytes.error();
+      if (checksum(*bytes) != piece.checksum) return changed_error(path);
+      offset += piece.bytes;
     }
-    return offset == encoded_bytes_ && checksum == 0 ? Result<void>() : changed_error(path);
+    return {};
   }
 
   // Its size and checksum then show that the file at the final name is that same file.
@@ -241,11 +245,14 @@ class FileDestination final : public ExportDestination {
   Result<void> encode(ExportSource& source, FileWriter* file) {
     const Request& request = context_.request;
     encoded_bytes_ = 0;
+    written_pieces_.clear();
     misfits_ = ExportMisfits(request.load.selection);
     const auto append = [this, file](std::string bytes) {
       encoded_bytes_ += bytes.size();
       last_bytes_ = bytes.substr(bytes.size() - kRdbChecksumBytes);
-      return file != nullptr ? file->append(std::move(bytes)) : Result<void>();
+      if (file == nullptr) return Result<void>();
+      written_pieces_.push_back({bytes.size(), checksum(bytes)});
+      return file->append(std::move(bytes));
     };
     const auto on_misfit = [this](const Record& record, const Misfit& misfit) {
       misfits_.add_key(record.database, record.key, misfit);
@@ -281,7 +288,8 @@ class FileDestination final : public ExportDestination {
   ExportMisfits misfits_;
   ExportSource::Counts counts_;
   std::uint64_t encoded_bytes_ = 0;
-  std::string last_bytes_;  // The end of what has been encoded, which is finally the checksum.
+  std::vector<Piece> written_pieces_;  // About one for each megabyte.
+  std::string last_bytes_;             // The end of what has been encoded, which is finally the checksum.
 };
 
 }  // namespace

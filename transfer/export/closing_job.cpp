@@ -37,14 +37,12 @@ Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& dest
                                        Selection selection) {
   Result<Target> target = survey(cluster);
   if (!target) return target.error();
-  DatabaseSet neighbours = DatabaseSet::shared();
   if (const std::string& name = selection.source_tenant(); !name.empty()) {
     const TenantTable tenants = target->layout.tenants();
     const Tenant* tenant = tenants.find(name);
     if (tenant == nullptr)
       return Error{fmt::format("the cluster has no tenant '{}': `ringhold tenant list` names them", name)};
     selection.read_from(*tenant);
-    neighbours = tenant->all_databases();
   }
   // The job's name does not depend on the destination. So an export to another destination takes over the
   // same job, and the cluster stays closed in between.
@@ -53,7 +51,7 @@ Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& dest
                 .has_functions = !selection.is_partial(),
                 .title = fmt::format("export {}{} --finish", destination, selection.text())};
   target->choose_job(spec.name);
-  ClosingJob job(cluster, std::move(spec), neighbours, std::move(*target));
+  ClosingJob job(cluster, std::move(spec), std::move(*target));
   job.compare_lives();
   if (const Result<void> quiet = job.check_no_conflicting_job(); !quiet) return quiet.error();
   return job;

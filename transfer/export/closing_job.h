@@ -40,8 +40,6 @@ class ClosingJob {
   std::string subject() const;
   // Names the databases that have keys and that no export has closed, or returns an empty string.
   std::string describe_keys_left_out() const;
-  // Returns true if some of those databases belong to the exported tenant, or to no tenant if none is exported.
-  bool leaves_out_neighbours() const { return keys_left_out().meets(neighbours_); }
 
   // Returns the error with which close() would fail, without closing anything.
   Result<void> check_can_close() const;
@@ -62,8 +60,8 @@ class ClosingJob {
   std::string reopen();
 
  private:
-  ClosingJob(Cluster& cluster, LoadSpec spec, DatabaseSet neighbours, Target target)
-      : cluster_(cluster), spec_(std::move(spec)), neighbours_(neighbours), target_(std::move(target)) {}
+  ClosingJob(Cluster& cluster, LoadSpec spec, Target target)
+      : cluster_(cluster), spec_(std::move(spec)), target_(std::move(target)) {}
 
   Result<void> check_no_conflicting_job() const;
   void compare_lives();
@@ -74,7 +72,6 @@ class ClosingJob {
 
   Cluster& cluster_;
   LoadSpec spec_;
-  DatabaseSet neighbours_;  // The databases that the export would have without --database.
   Target target_;
   // The ShardInfo::life with which each shard with exported keys was first seen, by the shard's id.
   std::map<std::string, std::uint64_t> lives_;

@@ -17,7 +17,7 @@ inline constexpr std::size_t kExportTransactionBytesMin = 4 * kKiB;
 // How often one transaction is sent again after its connection was closed. An idle timeout needs one repetition.
 inline constexpr int kExportResendsMax = 3;
 // Clocks that differ by no more than this count as equal, and expiry times are then copied exactly.
-inline constexpr UnixMs kExportClockToleranceMs = 1000;
+inline constexpr UnixMs kExportClockToleranceMs = 2000;
 // An export of an archive has no cluster whose clock it could ask. It refuses a server whose clock differs from
 // this machine's by more than this, because either of them may be the wrong one.
 inline constexpr UnixMs kExportArchiveClockToleranceMs = 60'000;

@@ -11,9 +11,9 @@ MARKER = "ringhold:unfinished-export"
 
 
 @contextlib.contextmanager
-def held_export(node, target, *flags):
-    """An export that has sent 2 MB to the target, and can send no more until the relay is released."""
-    with Relay(types.SimpleNamespace(port=target.port, certs=None), up=2 * MB) as relay:
+def held_export(node, target, *flags, after=2 * MB):
+    """An export that has sent `after` bytes to the target, and can send no more until the relay is released."""
+    with Relay(types.SimpleNamespace(port=target.port, certs=None), up=after) as relay:
         relay.url = f"redis://127.0.0.1:{relay.port}"
         export = Transfer(node, "export", relay.url, *flags).start()
         export.wait_until(relay.is_holding, "it is sending")
