@@ -49,7 +49,7 @@ def after_a_resize_that_the_backup_lacks(shards):
         expect_words(refused(node, "restore", archive, "--shard", lost, "--merge", "keep")["error"], "cluster forget")
         resize(cluster, *after)
         owners = cluster.owners()
-        lost_keys = {key for key in KEYS if owners[key_slot(key)] == lost}
+        lost_keys = {key for key in KEYS if owners[key_slot(key)] == f"{lost}1"}
         send(node, ("DEL", *(set(KEYS) - lost_keys)))
         options = give_up(cluster, lost)
         node.stop()

@@ -79,7 +79,7 @@ class MockJsonSource(socketserver.ThreadingTCPServer):
                 return b"" if "ACK" in words else b"+OK\r\n"
             case "INFO":
                 lines = [self.version, "role:master", f"master_replid:{self.HISTORY}", f"master_repl_offset:{len(self.stream)}", "repl_backlog_size:16384"]
-                return bulk("\r\n".join([*lines, "# Keyspace", f"db0:keys={len(self.documents)},expires=0", ""]).encode())
+                return bulk("\r\n".join([*lines, "number_of_libraries:0", "# Keyspace", f"db0:keys={len(self.documents)},expires=0", ""]).encode())
             case "PSYNC":
                 self.replicas.append(connection)
                 if words[0] == self.HISTORY:
