@@ -124,7 +124,7 @@ def what_cannot_fit_is_refused_before_anything_is_replaced(write):
         done(node, "export", file)
         assert client(node, "default").flushall()
         populate(node)
-        for change, cause in (("ACL TENANT blog memory=2mb", "quota"), ("CONFIG SET maxmemory 3mb", "--max-memory")):
+        for change, cause in (("CONFIG SET maxmemory 3mb", "--max-memory"), ("ACL TENANT blog memory=2mb", "quota")):
             assert ask(node, change) == "OK"
             assert cause in refused(node, "import", file, "--tenant", "blog", "--replace")["error"]
             expect_all(node)

@@ -42,6 +42,9 @@ def a_forgotten_shard_is_named(pattern):
         expect_words(refused(node, "restore", of_a, "--replace")["error"], "shard 'b'", "--partial")
         expect_words(refused(node, "restore", of_a, of_b, of_a, "--replace")["error"], "same shard")
         expect_words(printed(node, "restore", of_b, "--merge", "keep")[1], "warning", "shard 'a'")
+        if pattern == "?.rh":
+            expect_words(refused(node, "restore", of_a, "--replace", "--partial")["error"], "a cache is running", "copy")
+            of_a = saved(cluster, "a")
         expect_same(contents(node), before)
         assert 0 < done(node, "restore", of_a, "--replace", "--partial")["keys"] < 100
 

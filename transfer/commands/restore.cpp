@@ -1,6 +1,7 @@
 // Implements `ringhold restore`, from an archive or from the files of data servers.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -215,6 +216,24 @@ Result<Report> restore_archive(const Context& context) {
   }
 }
 
+// A cache records in its backup file and journal that its keys were deleted. If that file is the source,
+// --replace would empty the source before reading it.
+Result<void> check_files_survive_replace(const Context& context, const Target& target) {
+  const auto& is_locked = context.surroundings.is_locked;
+  const auto is_durable = [](const TargetShard& shard) { return shard.info.is_durable; };
+  if (context.request.load.existing != Existing::kReplace || !is_locked ||
+      std::ranges::all_of(target.shards, is_durable))
+    return {};
+  for (const std::string& place : context.request.places) {
+    if (is_locked(context.tasks.world().disk.follow_links(place) + ".lock"))
+      return Error{fmt::format(
+          "a cache is running on {}, and --replace could empty that file too; nothing was changed. "
+          "Restore a copy of the file",
+          place)};
+  }
+  return {};
+}
+
 Result<Report> restore_server_files(const Context& context) {
   const Request& request = context.request;
   if (!request.load.selection.shard().empty())
@@ -229,7 +248,7 @@ Result<Report> restore_server_files(const Context& context) {
   HalfLoadedDatabases half(context);
   SourceUsers users;
   UserRestore logins(context);
-  const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
+  const auto open = [&](const Target& target, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
         open_server_files(context.tasks, request.places, request.partial,
                           without(context.cut().databases, half.left_out()), half.found());
@@ -240,6 +259,7 @@ Result<Report> restore_server_files(const Context& context) {
     // back a single shard's keys.
     if (!files->missing.empty() && !is_merge(load.existing) && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
+    if (const Result<void> safe = check_files_survive_replace(context, target); !safe) return safe.error();
     if (!files->missing.empty()) context.progress.warn(files->missing);
     users = files->users;
     Selection selection = load.selection;
