@@ -107,7 +107,7 @@ def a_redis_moves_into_a_tenant_and_out_again():
         done(node, "import", file, "--tenant", "blog", "--database", "3=0")
         assert client(node, "blog").get("k") == b"old"
         assert writer.command("SET", "large", "v" * 100_000) == "OK" and ask(node, "ACL TENANT new memory=10kb") == "OK"
-        assert "quota" in refused(node, "import", url, "--tenant", "new", "--replace")["error"]
+        assert "quota" in refused(node, "import", url, "--tenant", "new", "--replace", "--again")["error"]
 
 
 LARGE = "v" * 100_000
@@ -121,7 +121,7 @@ def what_cannot_fit_is_refused_before_anything_is_replaced(write):
         node = cluster.proxy
         for key in range(60):
             client(node, "default").execute_command(write[0], key, *write[1:])
-        done(node, "export", file)
+        done(node, "export", file, "--format", "redis")
         assert client(node, "default").flushall()
         populate(node)
         for change, cause in (("CONFIG SET maxmemory 3mb", "--max-memory"), ("ACL TENANT blog memory=2mb", "quota")):
