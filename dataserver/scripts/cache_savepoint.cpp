@@ -26,20 +26,20 @@ std::optional<Store::TextPart> overwritten_by(const CommandRow& row, std::span<c
 CacheSavepoint::~CacheSavepoint() {
   if (!keys_) return;
   store_.stop_observing(*this);
-  if (context_.changed != nullptr) context_.changed->release_savepoint();
+  if (changed_ != nullptr) changed_->release_savepoint();
 }
 
 void CacheSavepoint::begin() {
   keys_.emplace(store_);
   store_.observe(*this, kChanges);
-  if (context_.changed != nullptr && !context_.changed->is_idle()) context_.changed->set_savepoint();
+  if (changed_ != nullptr && !changed_->is_idle()) changed_->set_savepoint();
   if (store_.event_queue() != nullptr) events_before_ = store_.event_queue()->size();
 }
 
 // What is saved counts as working memory. A deletion needs hardly any, since it frees as much as it saves.
 bool CacheSavepoint::before_write(const CommandRow& row, std::span<const std::string_view> args) {
   if (!keys_) begin();
-  if (keys_->bytes() + patch_bytes_ > scratch_bytes_max(store_, context_.bounds.memory_ceiling)) return false;
+  if (keys_->bytes() + patch_bytes_ > scratch_bytes_max(store_, memory_ceiling_)) return false;
   is_patching_ = save_patch(row, args);
   return true;
 }
@@ -52,7 +52,7 @@ bool CacheSavepoint::save_patch(const CommandRow& row, std::span<const std::stri
   const HashedKey key = store_.hash(args[1]);
   const Entry* entry = store_.peek(key);
   if (entry == nullptr || entry->type() != ValueType::kString || entry->is_large_string() ||
-      entry->text_size() <= kCopiedBytesMax || store_.is_due(*entry, store_.database(), context_.now) ||
+      entry->text_size() <= kCopiedBytesMax || store_.is_due(*entry, store_.database(), now_) ||
       keys_->has(key))
     return false;
   IntText scratch;
@@ -74,9 +74,9 @@ void CacheSavepoint::restore_patch(const Patch& patch) {
     // Such a string cannot get shorter in place.
     IntText scratch;
     const std::string text(place.entry->text(scratch).substr(0, patch.size));
-    store_.set_string(key, place, StringValue::raw(text), place.entry->deadline(), context_.now);
+    store_.set_string(key, place, StringValue::raw(text), place.entry->deadline(), now_);
   }
-  char* bytes = store_.resize_string(key, place, patch.size, {patch.first, patch.bytes.size()}, context_.now);
+  char* bytes = store_.resize_string(key, place, patch.size, {patch.first, patch.bytes.size()}, now_);
   std::ranges::copy(patch.bytes, bytes);
 }
 
@@ -116,13 +116,13 @@ void CacheSavepoint::roll_back() {
   if (!keys_ || broken("cache-keeps-half")) return;
   store_.stop_observing(*this);
   const Database database = store_.database();
-  keys_->restore(context_.now);
+  keys_->restore(now_);
   // A key that was saved after a patch has the patched value now.
   std::for_each(patches_.rbegin(), patches_.rend(), [this](const Patch& patch) { restore_patch(patch); });
   store_.select(database);
   if (KeyEventQueue* events = store_.event_queue())
     events->drop_from(std::min(events_before_, events->size()));
-  if (context_.changed != nullptr && context_.changed->can_roll_back()) context_.changed->roll_back();
+  if (changed_ != nullptr && changed_->can_roll_back()) changed_->roll_back();
 }
 
 }  // namespace ringhold

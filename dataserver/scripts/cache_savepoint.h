@@ -1,6 +1,6 @@
 // CacheSavepoint lets a cache roll back one transaction or script. It saves nothing before the first write.
 //
-// It lives on the stack while the command runs. A durable shard rolls back with BatchUndo instead.
+// The ScriptEngine owns it while the command runs. A durable shard rolls back with BatchUndo instead.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,11 @@ namespace ringhold {
 class CacheSavepoint final : public Savepoint, private KeyObserver {
  public:
   // `context` is that of the whole transaction or script.
-  explicit CacheSavepoint(const CommandContext& context) : context_(context), store_(context.store) {}
+  explicit CacheSavepoint(const CommandContext& context)
+      : store_(context.store),
+        changed_(context.changed),
+        now_(context.now),
+        memory_ceiling_(context.bounds.memory_ceiling) {}
   ~CacheSavepoint() override;
   CacheSavepoint(const CacheSavepoint&) = delete;
   CacheSavepoint& operator=(const CacheSavepoint&) = delete;
@@ -44,8 +48,10 @@ class CacheSavepoint final : public Savepoint, private KeyObserver {
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void before_drop(Slot slot) override { before_flush(slot.value, slot.value + 1U); }
 
-  const CommandContext& context_;
   Store& store_;
+  ChangedKeys* changed_;  // May be null.
+  UnixMs now_;
+  std::uint64_t memory_ceiling_;
   std::optional<KeyUndo> keys_;  // Set from the first write on.
   std::vector<Patch> patches_;
   std::size_t patch_bytes_ = 0;

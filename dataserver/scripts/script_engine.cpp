@@ -287,16 +287,17 @@ acl::UserPtr ScriptEngine::caller_of(std::string_view text) {
 }
 
 void ScriptEngine::run_whole(CommandContext& context, bool is_transaction, const std::function<void()>& run) {
-  CacheSavepoint savepoint(context);
+  savepoint_ = std::make_unique<CacheSavepoint>(context);
   CommandWrites writes(0);
   writes.is_for_log = false;
-  if (!context.store.is_on_trial()) writes.savepoint = &savepoint;
+  if (!context.store.is_on_trial()) writes.savepoint = savepoint_.get();
   const std::size_t start = context.reply.out().size();
   context.writes = &writes;
   run();
   context.writes = nullptr;
-  if (!writes.is_cancelled()) return savepoint.commit();
-  savepoint.roll_back();
+  const std::unique_ptr<CacheSavepoint> savepoint = std::move(savepoint_);
+  if (!writes.is_cancelled()) return savepoint->commit();
+  savepoint->roll_back();
   if (context.messages != nullptr) context.messages->clear();
   context.reply.out().truncate(start);
   context.reply.error(writes.error_for(is_transaction));

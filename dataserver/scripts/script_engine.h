@@ -27,6 +27,8 @@
 
 namespace ringhold {
 
+class CacheSavepoint;
+
 class ScriptEngine final : public ScriptRunner {
  public:
   struct Options {
@@ -119,6 +121,9 @@ class ScriptEngine final : public ScriptRunner {
   std::map<std::string, acl::UserPtr, std::less<>> callers_;  // by their texts
   std::size_t caller_bytes_ = 0;
   const ScriptCalls* running_ = nullptr;
+  // That of the command in run_whole(). It is not on the stack, because a server that ends abandons the stack
+  // of a paused script, and the savepoint must be destroyed before the store.
+  std::unique_ptr<CacheSavepoint> savepoint_;
   End end_ = End::kNone;              // why the present script is to end
   bool is_on_trial_ = false;          // the present script: see Store::try_without_change
   RunningFunction running_function_;  // without its duration

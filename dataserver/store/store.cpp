@@ -25,8 +25,6 @@ Store::Store(const StoreOptions& options)
       backup_walk_(std::make_unique<BackupWalk>(*this)) {}
 
 Store::~Store() {
-  // A script that was abandoned has left its observer on a stack that no longer exists.
-  subscriptions_.clear();
   backup_walk_->end();
   flush();
   while (free_slice(std::numeric_limits<std::size_t>::max())) {

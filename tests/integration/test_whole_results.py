@@ -8,6 +8,7 @@ from harness.cluster import Cluster, keys_of, standalone
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
 from harness.users import ask, says
+from harness.wait import eventually
 
 MB = 1 << 20
 JOB = b"j" * 1_000_000
@@ -125,3 +126,14 @@ def a_cache_rolls_back_a_flush():
         assert is_refused(transaction(client, ("FLUSHDB",), ("SET", "text", 1), ("SETRANGE", "large", 100 * MB, "x")), "OOM")
         keyspace.expect_same(held_by(server), expected)
         assert transaction(client, ("FLUSHDB",), ("SET", "text", 1), ("KEYS", "*")) == ["OK", "OK", [b"text"]]
+
+
+@case(timeout=60)
+def a_cache_shuts_down_in_a_script_that_has_saved_a_large_value():
+    with standalone() as server, server.connect() as client, server.connect("admin") as admin:
+        assert admin.command("CONFIG", "SET", "busy-reply-threshold", 100) == "OK"
+        assert client.command("RPUSH", "list", *range(10_000)) == 10_000
+        client.send_command("EVAL", "redis.call('DEL', 'list') while true do end", 0)
+        eventually(lambda: says(admin.command("GET", "k"), "BUSY"), "the script takes long")
+        admin.send_command("SHUTDOWN", "NOSAVE")
+        assert server.wait_end() == 0
