@@ -96,7 +96,8 @@ class DataServer::Impl final : private AcceptHandler,
       if (!restored) return restored.error();
     }
     if (has_all_keys()) derived_bound_.follow_keys();
-    if (const Result<void> started = users_.start(backups_ != nullptr ? backups_->topology() : nullptr);
+    if (const Result<void> started =
+            backups_ != nullptr ? users_.start(backups_->topology(), backups_->own_users()) : users_.start();
         !started)
       return started.error();
     const ListenOptions listen{.connections_max = options_.connections_max,
@@ -420,6 +421,10 @@ class DataServer::Impl final : private AcceptHandler,
                                                     : options_.backup_file + ".users",
        .is_standalone = [this] { return is_standalone(); },
        .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); },
+       .on_own_users =
+           [this](const std::string& users) {
+             if (backups_ != nullptr) backups_->set_own_users(users);
+           },
        .events = events_.get(),
        .is_cache = !options_.is_durable(),
        .passwords = options_.authenticator}};

@@ -10,7 +10,14 @@
 
 namespace ringhold {
 
-Result<void> LastUsers::read() {
+Result<void> LastUsers::read(std::string own_of_backup) {
+  if (Result<void> read = read_file(); !read) return read;
+  if (standalone_users_.empty()) standalone_users_ = std::move(own_of_backup);
+  if (on_own) on_own(standalone_users_);
+  return {};
+}
+
+Result<void> LastUsers::read_file() {
   if (path_.empty() || !disk_.file_exists(path_) || broken("users-forgotten-at-restart")) return {};
   const Result<std::string> bytes = disk_.read_file(path_, limits::kTopologyBytesMax);
   if (!bytes) return bytes.error();
@@ -46,6 +53,7 @@ void LastUsers::keep_own(std::string users, DiskDone done) {
 }
 
 void LastUsers::save() {
+  if (on_own) on_own(standalone_users_);
   needs_another_save_ = is_saving_;
   if (path_.empty() || is_saving_) return;
   is_saving_ = true;

@@ -5,8 +5,10 @@
 // at all.
 //
 // A cache has the topology in its backup and its journal, so it stores only the users that it has outside a cluster.
+// Its backup has these too, but the file is written at each change, and so is at least as new.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "cluster/topology/topology.h"
@@ -20,8 +22,8 @@ class LastUsers {
   LastUsers(Disk& disk, std::string path, bool is_cache)
       : disk_(disk), path_(std::move(path)), is_cache_(is_cache), saver_(disk) {}
 
-  // Returns an error if the file exists but cannot be read.
-  Result<void> read();
+  // Returns an error if the file exists but cannot be read. `own_of_backup` counts if the file has no users.
+  Result<void> read(std::string own_of_backup);
   // Returns the encoded users of `topology` or of the file, whichever are newer. Rewrites the file if they
   // have changed. `topology` may be null.
   const std::string& newest(const TopologyPtr& topology);
@@ -31,8 +33,11 @@ class LastUsers {
   const std::string& own() const { return standalone_users_; }
   // `done` may be null, and may be called immediately. Only one call at a time may have one.
   void keep_own(std::string users, DiskDone done);
+  // Called with own() after read(), and whenever it may have changed. May be null.
+  std::function<void(const std::string& users)> on_own;
 
  private:
+  Result<void> read_file();
   void save();
 
   Disk& disk_;

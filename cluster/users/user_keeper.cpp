@@ -68,8 +68,9 @@ UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options opt
       options_(std::move(options)),
       proceed_timer_(world.scheduler.make_timer([this] { proceed(); })) {}
 
-Result<void> UserKeeper::start(const TopologyPtr& of_backup) {
-  if (Result<void> read = last_users_.read(); !read) return read;
+Result<void> UserKeeper::start(const TopologyPtr& of_backup, std::string own_of_backup) {
+  last_users_.on_own = options_.on_own_users;
+  if (Result<void> read = last_users_.read(std::move(own_of_backup)); !read) return read;
   acl::UserSet own = acl::UserSet::decode(
       last_users_.own().empty() && of_backup != nullptr ? of_backup->users : last_users_.own());
   if (!options_.file.empty()) {

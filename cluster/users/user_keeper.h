@@ -47,6 +47,8 @@ class UserKeeper {
     // Called with the users that are in force from now on. `are_first` is true if they come with the first
     // topology.
     std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
+    // Called with the encoded users that the server has outside a cluster, whenever they may have changed. May be null.
+    std::function<void(const std::string& users)> on_own_users = nullptr;
     // Receives an event for each edit of the file that this process applies. May be null.
     EventSink* events = nullptr;
     // True if the owner includes warning() in its status. Otherwise report_waits() reports a refused
@@ -59,8 +61,9 @@ class UserKeeper {
   UserKeeper(const World& world, TopologyHolder& topology, Options options);
 
   // Returns an error if a file cannot be read. `of_backup` is the topology in a cache's backup, or null. Its users
-  // protect the backup's keys even if the cache does not find its cluster again.
-  Result<void> start(const TopologyPtr& of_backup = nullptr);
+  // protect the backup's keys even if the cache does not find its cluster again. `own_of_backup` are the
+  // encoded users that the backup has from outside a cluster.
+  Result<void> start(const TopologyPtr& of_backup = nullptr, std::string own_of_backup = {});
   // Stores the users that --acl-file has given to a standalone server, so that a later start with a damaged file
   // still has them. Call this once the server owns its directory.
   void keep_users_of_start();

@@ -1,5 +1,5 @@
 ringhold_library(rh_replica
-  SOURCES archive_claims.cpp batch_pace.cpp batch_undo.cpp client_order.cpp client_stamps.cpp command_outcomes.cpp
+  SOURCES archive_claims.cpp batch_pace.cpp batch_undo.cpp cache_users.cpp client_order.cpp client_stamps.cpp command_outcomes.cpp
           entry_codec.cpp entry_digest.cpp flush_keeper.cpp flush_ranks.cpp flush_record.cpp flush_watch.cpp group_part.cpp
           journal_replay.cpp
           lagging_watches.cpp log_clock.cpp logged_eviction.cpp proposal_queue.cpp replica.cpp replicated_store.cpp replicated_store_ahead.cpp reply_records.cpp

@@ -6,13 +6,14 @@
 #include "common/base/bug.h"
 #include "common/base/log.h"
 #include "common/base/slot.h"
+#include "dataserver/replica/cache_users.h"
 #include "dataserver/replica/shared_stamps.h"
 #include "dataserver/replica/step_effects.h"
 
 namespace ringhold {
 
 namespace {
-constexpr std::uint8_t kCacheStateHasArrivals = 1;
+constexpr std::uint8_t kCacheStateHasArrivals = 1;  // 2 is taken by cache_users.h.
 }  // namespace
 
 void ShardState::execute_slow_path(const CommandRow& row, CommandContext& context, const Stamp* shared) {
@@ -114,6 +115,7 @@ std::string ShardState::encode_cache_state(std::optional<UnixMs> log_time) const
 }
 
 bool ShardState::decode_cache_state(std::string_view state, std::optional<UnixMs> log_time) {
+  take_cache_users(state);
   if (state.empty()) return true;
   WireReader in(state.substr(1));
   if (!functions_.read(in) || !read_transfers(in)) return false;

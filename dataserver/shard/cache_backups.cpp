@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/load/export_jobs.h"
+#include "dataserver/replica/cache_users.h"
 #include "dataserver/shard/limits.h"
 #include "dataserver/store/keyspace/time_step.h"
 
@@ -67,6 +68,8 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
   }
   if (const Result<void> replayed = replay_journal(backup ? &*backup : nullptr); !replayed)
     return replayed.error();
+  if (backup)
+    own_users_ = own_users_in(*backup, topology() != nullptr ? topology()->users : std::string_view());
   BackupJob::Options options;
   options.path = options_.backup_file;
   options.about = [this] { return make_file_header(); };
@@ -262,7 +265,13 @@ BackupHeader CacheBackups::make_file_header() {
     const Shard* own = topology->find_shard(identity_.shard());
     name = own != nullptr ? own->name : std::string();
   }
-  return make_header(name, shard_.state().encode_cache_state(shard_.log_time()), topology);
+  return make_header(name,
+                     cache_state_with_users(own_users_, shard_.state().encode_cache_state(shard_.log_time())),
+                     topology);
+}
+
+void CacheBackups::set_own_users(const std::string& users) {
+  if (std::exchange(own_users_, users) != users) shard_.store().note_change();
 }
 
 BackupHeader cache_backup_header(LocalShard& shard) {

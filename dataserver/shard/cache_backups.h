@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/shard/cache_identity.h"
@@ -58,6 +59,10 @@ class CacheBackups final : public ShardBackups {
   const BackupJob* job() const { return job_.get(); }
   // Returns the last topology that was applied to the keys, even before a restart, or null.
   const TopologyPtr& topology() const { return identity_.topology(); }
+  // Returns the encoded users that the cache has outside a cluster. After restore(), they are the backup's.
+  const std::string& own_users() const { return own_users_; }
+  // Sets the users for the following backups. Other users than before make the file outdated.
+  void set_own_users(const std::string& users);
   CacheJournal& journal() { return journal_; }
   void report_waits(WaitReport& waits) const;
 
@@ -99,6 +104,7 @@ class CacheBackups final : public ShardBackups {
   std::uint64_t keys_expired_ = 0;
   // The time since which a SAVE has been waiting for the backup in progress.
   std::optional<MonoTime> save_waiting_since_;
+  std::string own_users_;
   // The reason why the lock file could not be created, or empty.
   std::string lock_failure_;
   // True if a backup file existed at startup and was restored.

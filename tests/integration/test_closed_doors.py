@@ -2,6 +2,8 @@
 
 import functools
 import http.client
+import shutil
+import subprocess
 import time
 from pathlib import Path
 
@@ -19,6 +21,7 @@ from harness.wait import eventually
 
 SHOP = "shop on >secret ~shop:* +@all"
 REVOKED = "sha256:" + "b" * 64
+GOLDEN = workspace.ROOT / "tests" / "golden"
 
 
 def password_flags(text):
@@ -212,6 +215,60 @@ def the_users_of_a_lone_server_come_with_its_keys(flag):
         with standalone(*password_flags("gone:client:secret\n")) as target:
             assert done(target, "restore", place)["keys"] == 1
             expect_closed(target)
+
+
+def copy_of(file):
+    return shutil.copyfile(file, workspace.new_folder("copy") / "keys.rh")
+
+
+def expect_closed_copies(file):
+    """Starts a cache from a copy of the file, writes it anew, and restores that. No FILE.users comes along."""
+    flags, copy = password_flags("gone:client:secret\n"), copy_of(file)
+    with standalone("--backup", copy, *flags) as server:
+        expect_closed(server)
+        assert ask(server, "GET k") == b"v" and ask(server, "SET more v") == "OK"
+    for place, keys in ((file, 1), (copy, 2)):
+        with standalone(*flags) as target:
+            assert done(target, "restore", copy_of(place))["keys"] == keys
+            expect_closed(target)
+
+
+@case(timeout=90)
+def a_copy_of_the_file_of_a_lone_cache_has_its_users():
+    file = workspace.new_folder("cache") / "keys.rh"
+    with standalone("--backup", file) as source:
+        assert ask(source, "SET k v") == ask(source, "SAVE") == "OK"
+        # Only the users change after the SAVE, so they alone cause the backup at the stop.
+        assert ask(source, f"ACL REVOKE {REVOKED}") == "OK"
+        define(source, SHOP, "gone on", "default off")
+        assert ask(source, "ACL DELUSER gone") == 1
+    expect_closed_copies(file)
+
+
+@case()
+def the_users_beside_a_backup_are_newer_than_those_in_it():
+    file = copy_of(GOLDEN / "backups" / "own-users.rh")
+    server = dataserver("a", "--backup", file, *password_flags(""), shard=False).start()
+    assert not is_shut_out(server) and ask(server, "ACL DELUSER shop") == 1
+    server.kill()
+    with standalone(*password_flags("")) as target:
+        assert done(target, "restore", file)["keys"] == 1 and is_closed(target) and is_shut_out(target)
+    assert is_shut_out(server.start())
+    server.stop()
+
+
+@case(timeout=90)
+def the_golden_backup_of_a_lone_cache_has_its_users():
+    expect_closed_copies(GOLDEN / "backups" / "own-users.rh")
+
+
+@case(timeout=90)
+def the_golden_archive_of_a_lone_server_has_its_users():
+    archive = workspace.new_folder("archive")
+    subprocess.run(["tar", "--extract", "--file", GOLDEN / "backups" / "own-users.tar.xz", "-C", archive], check=True)
+    with standalone(*password_flags("gone:client:secret\n")) as target:
+        assert done(target, "restore", archive)["keys"] == 1
+        expect_closed(target)
 
 
 # --- Names and secrets ---

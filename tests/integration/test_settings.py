@@ -158,3 +158,12 @@ def changes_of_users_leave_them_alone():
         define(cluster.proxy, "reader on >secret ~* +get")
         assert ask(cluster.proxy, "ACL SAVE") == ask(cluster.proxy, "ACL LOAD") == "OK"
         assert "noeviction" not in file.read_text() and shown(cluster["a"], "maxmemory-policy") == ["noeviction"]
+
+
+@case()
+def the_golden_settings_file_is_in_force():
+    folder = workspace.new_folder("golden")
+    (folder / "keys.rh.settings").write_bytes((workspace.ROOT / "tests/golden/backups/version-1.settings").read_bytes())
+    with standalone("--backup", folder / "keys.rh") as server:
+        assert ask(server, "CONFIG GET maxmemory") == [b"maxmemory", b"123456789"]
+        assert ask(server, "CONFIG GET maxmemory-policy") == [b"maxmemory-policy", b"volatile-ttl"]

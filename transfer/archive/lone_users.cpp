@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "dataserver/backup/restore.h"
+#include "dataserver/replica/cache_users.h"
 #include "transfer/archive/objects.h"
 #include "transfer/archive/server_files.h"
 
@@ -55,12 +57,19 @@ Result<std::string> archived_lone_users(ObjectStore& store, const Id128& id) {
   return users ? users : damaged_object(store, name_of_users(id), users.error().message);
 }
 
-Result<std::string> lone_users_of_files(Disk& disk, const std::vector<std::string>& paths) {
+Result<std::string> lone_users_of_files(Disk& disk, const std::vector<std::string>& paths,
+                                        std::string_view cluster_users) {
   for (const std::string& path : paths) {
     const std::string file = path_of_users(disk, path);
     if (file.empty() || !disk.file_exists(file)) continue;
     Result<std::string> text = disk.read_file(file, ringhold::limits::kTopologyBytesMax);
     if (!text || text->starts_with("change ") || text->starts_with("tenant ")) return text;
+  }
+  for (const std::string& path : paths) {
+    if (is_data_directory(disk, path)) continue;
+    const Result<BackupHeader> header = read_backup_header(disk, path);
+    if (!header) return header.error();
+    if (std::string users = own_users_in(*header, cluster_users); !users.empty()) return users;
   }
   return std::string();
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "transfer/cluster/cluster.h"
@@ -19,7 +20,9 @@ Result<std::string> ask_lone_users(Cluster& cluster);
 Result<void> archive_lone_users(Cluster& cluster, ObjectStore& store, const Id128& id, std::string& stored);
 Result<std::string> archived_lone_users(ObjectStore& store, const Id128& id);
 
-// Reads the users that belong to a data directory, a snapshot in it, or a cache's backup file.
-Result<std::string> lone_users_of_files(Disk& disk, const std::vector<std::string>& paths);
+// Reads the users that belong to a data directory, a snapshot in it, or a cache's backup file. A backup file
+// that has no FILE.users beside it gives the users in its header. `cluster_users` are those of the files' newest topology.
+Result<std::string> lone_users_of_files(Disk& disk, const std::vector<std::string>& paths,
+                                        std::string_view cluster_users);
 
 }  // namespace ringhold::transfer

@@ -120,7 +120,8 @@ Result<void> UserRestore::read_files(const SourceUsers& users) {
   if (context_.request.no_users) return {};
   const acl::UserSet set = acl::UserSet::decode(users.text());
   backup_ = {set, set};
-  return take_lone_users(lone_users_of_files(context_.tasks.world().disk, context_.request.places), backup_);
+  return take_lone_users(
+      lone_users_of_files(context_.tasks.world().disk, context_.request.places, users.text()), backup_);
 }
 
 Result<void> UserRestore::before_keys() {
