@@ -325,8 +325,12 @@ void BlockedClients::serve_consumer_group(const QueueName& name) {
   const std::string_view error = backlog.error;
   if (backlog.has_released && !min_idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
   if (error.empty()) return serve_queue(name);
-  while (!queues_.waiting(name).empty())
-    finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
+  // A server that has stopped leading may hold writes that it is about to roll back, so the clients try again.
+  const bool leads = shard_.leads();
+  while (!queues_.waiting(name).empty()) {
+    const Id id = queues_.waiting(name).begin()->first.second;
+    leads ? finish(id, ReplyStatus::kDone, error) : finish(id, ReplyStatus::kNotLeader, {});
+  }
 }
 
 std::optional<std::int64_t> BlockedClients::ms_until_claimable(Id id) {
