@@ -13,6 +13,7 @@
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/own_limits.h"
+#include "dataserver/commands/runs_to_end.h"
 #include "dataserver/commands/sent_message.h"
 
 namespace ringhold {
@@ -63,11 +64,19 @@ void run_and_record(const CommandRow& row, CommandContext& context) {
     context.writes->remove_last();
 }
 
+// A tenant keeps its ceilings, because its endless script must not cost the others their server.
+void lift_ceiling_if_needed(CommandContext& context) {
+  if (runs_to_end(context.writes) && !context.store.database().is_for_tenants())
+    context.bounds.memory_ceiling = 0;
+}
+
 void run_write(const CommandRow& row, CommandContext& context) {
   CommandWrites& writes = *context.writes;
   writes.has_written = true;
-  if (writes.savepoint != nullptr && !writes.savepoint->before_write(row, context.args))
-    return context.reply.error(kNoScratch);
+  if (writes.savepoint != nullptr && !writes.savepoint->before_write(row, context.args)) {
+    writes.savepoint = nullptr;
+    lift_ceiling_if_needed(context);
+  }
   writes.is_for_log ? run_and_record(row, context) : run_handler(row, context);
 }
 
@@ -125,6 +134,7 @@ bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t pa
   }
   const Handler handler = row.has(kInternal) ? nullptr : store_handler(row.id);
   if (handler == nullptr) return false;
+  lift_ceiling_if_needed(context);
   if (KeyCopies* copies = copies_of(context)) {
     row.group == CommandGroup::kScripting ? run_handler(row, context) : copies->run(row, context);
   } else if (is_refused_at_ceiling(row, context, paid_bytes)) {

@@ -11,6 +11,7 @@
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_writes.h"
+#include "dataserver/commands/runs_to_end.h"
 
 namespace ringhold {
 
@@ -103,7 +104,7 @@ std::string_view own_limit_in(std::string_view reply, const CommandContext& cont
 }
 
 void refuse_whole(const CommandContext& context, std::string_view error) {
-  if (context.writes == nullptr) return;
+  if (context.writes == nullptr || runs_to_end(context.writes)) return;
   context.writes->refuse(std::string(error), context.in_script);
 }
 

@@ -4,12 +4,35 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/command/scatter_traits.h"
+#include "common/command/script_names.h"
 #include "dataserver/commands/memory_bound.h"
 #include "dataserver/store/keyspace/changed_keys.h"
 
 namespace ringhold {
 
 namespace {
+
+// Saving takes about 3 microseconds for each key, while a plain flush takes no time.
+constexpr std::size_t kFlushedKeysMax = 10'000;
+
+bool flushes_many_keys(const Store& store, const CommandRow& row, std::span<const std::string_view> args) {
+  if (!is_flush(row) || !is_flush_option(args.subspan(1))) return false;
+  std::size_t keys = 0;
+  flushed_databases(store, row.id == CommandId::kFlushall).for_each([&](Database database) {
+    keys += store.figures(database).keys;
+  });
+  return keys > kFlushedKeysMax;
+}
+
+// A time that has passed would delete the key.
+bool changes_only_deadline(const CommandRow& row, std::span<const std::string_view> args, UnixMs now) {
+  const auto time = [args] { return parse_int64(args[2]).value_or(0); };
+  if (row.id == CommandId::kExpire || row.id == CommandId::kPexpire) return time() > 0;
+  if (row.id == CommandId::kExpireat) return time() > now / 1000;
+  if (row.id == CommandId::kPexpireat) return time() > now;
+  return row.id == CommandId::kPersist;
+}
 
 // Returns the existing bytes that the command may overwrite, if its arguments say so. A command with an invalid
 // offset writes nothing.
@@ -23,10 +46,12 @@ std::optional<Store::TextPart> overwritten_by(const CommandRow& row, std::span<c
 
 }  // namespace
 
-CacheSavepoint::~CacheSavepoint() {
+void CacheSavepoint::stop_saving() {
   if (!keys_) return;
   store_.stop_observing(*this);
   if (changed_ != nullptr) changed_->release_savepoint();
+  keys_.reset();
+  patches_ = std::vector<Patch>();
 }
 
 void CacheSavepoint::begin() {
@@ -39,7 +64,11 @@ void CacheSavepoint::begin() {
 // What is saved counts as working memory. A deletion needs hardly any, since it frees as much as it saves.
 bool CacheSavepoint::before_write(const CommandRow& row, std::span<const std::string_view> args) {
   if (!keys_) begin();
-  if (keys_->bytes() + patch_bytes_ > scratch_bytes_max(store_, memory_ceiling_)) return false;
+  if (keys_->bytes() + patch_bytes_ > scratch_bytes_max(store_, memory_ceiling_) ||
+      flushes_many_keys(store_, row, args)) {
+    stop_saving();
+    return false;
+  }
   is_patching_ = save_patch(row, args);
   return true;
 }
@@ -47,7 +76,8 @@ bool CacheSavepoint::before_write(const CommandRow& row, std::span<const std::st
 // A script that sets a few bits of a Bloom filter must not copy megabytes each time.
 bool CacheSavepoint::save_patch(const CommandRow& row, std::span<const std::string_view> args) {
   constexpr std::size_t kCopiedBytesMax = 4 * limits::kKiB;
-  const std::optional<Store::TextPart> part = overwritten_by(row, args);
+  const std::optional<Store::TextPart> part =
+      changes_only_deadline(row, args, now_) ? Store::TextPart{} : overwritten_by(row, args);
   if (!part) return false;
   const HashedKey key = store_.hash(args[1]);
   const Entry* entry = store_.peek(key);
@@ -61,7 +91,8 @@ bool CacheSavepoint::save_patch(const CommandRow& row, std::span<const std::stri
   const Patch& patch = patches_.emplace_back(Patch{{store_.database(), std::string(key.bytes)},
                                                    text.size(),
                                                    first,
-                                                   std::string(text.substr(first, part->count))});
+                                                   std::string(text.substr(first, part->count)),
+                                                   entry->deadline()});
   patch_bytes_ += sizeof(patch) + key.bytes.size() + patch.bytes.size();
   return true;
 }
@@ -70,6 +101,7 @@ void CacheSavepoint::restore_patch(const Patch& patch) {
   const HashedKey key = store_.hash(patch.key.name, patch.key.database);
   Place place = store_.find(key, 0, Use::kWrite);
   if (!place) return;  // It has been evicted.
+  if (place.entry->deadline() != patch.deadline) store_.set_deadline(key, place, patch.deadline);
   if (place.entry->is_large_string()) {
     // Such a string cannot get shorter in place.
     IntText scratch;

@@ -1,5 +1,7 @@
 // CacheSavepoint lets a cache roll back one transaction or script. It saves nothing before the first write.
 //
+// If saving becomes too expensive, before_write() gives up and returns false: see commands/runs_to_end.h.
+//
 // The ScriptEngine owns it while the command runs. A durable shard rolls back with BatchUndo instead.
 #pragma once
 
@@ -21,7 +23,7 @@ class CacheSavepoint final : public Savepoint, private KeyObserver {
         changed_(context.changed),
         now_(context.now),
         memory_ceiling_(context.bounds.memory_ceiling) {}
-  ~CacheSavepoint() override;
+  ~CacheSavepoint() override { stop_saving(); }
   CacheSavepoint(const CacheSavepoint&) = delete;
   CacheSavepoint& operator=(const CacheSavepoint&) = delete;
 
@@ -32,15 +34,17 @@ class CacheSavepoint final : public Savepoint, private KeyObserver {
   void roll_back();
 
  private:
-  // The part of a long string that one command has overwritten.
+  // The part of a long string that one command has overwritten, and the string's expiry time.
   struct Patch {
     NamedKey key;
     std::size_t size = 0;  // The size of the whole string before the command.
     std::size_t first = 0;
     std::string bytes;
+    UnixMs deadline = kNoDeadline;
   };
 
   void begin();
+  void stop_saving();
   // Saves only the bytes that the command will overwrite, and returns true, if that is cheaper than a copy.
   bool save_patch(const CommandRow& row, std::span<const std::string_view> args);
   void restore_patch(const Patch& patch);
@@ -52,7 +56,7 @@ class CacheSavepoint final : public Savepoint, private KeyObserver {
   ChangedKeys* changed_;  // May be null.
   UnixMs now_;
   std::uint64_t memory_ceiling_;
-  std::optional<KeyUndo> keys_;  // Set from the first write on.
+  std::optional<KeyUndo> keys_;  // Set from the first write on, until saving stops.
   std::vector<Patch> patches_;
   std::size_t patch_bytes_ = 0;
   bool is_patching_ = false;  // True if the current write has a Patch.

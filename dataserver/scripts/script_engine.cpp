@@ -16,6 +16,7 @@
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/own_limits.h"
+#include "dataserver/commands/runs_to_end.h"
 #include "dataserver/commands/sent_message.h"
 #include "dataserver/scripts/cache_savepoint.h"
 #include "dataserver/store/store.h"
@@ -89,6 +90,7 @@ void ScriptEngine::on_slice_end() {
   if (running_ != nullptr && running_->writes() != nullptr && running_->writes()->is_cancelled())
     return lua_->kill();
   options_.on_slice_end();
+  if (running_ != nullptr && runs_to_end(running_->writes())) return;
   if (options_.time_limit == nullptr || !options_.time_limit->must_end()) return;
   end_ = End::kHeldUpOthers;
   lua_->kill();
@@ -297,9 +299,13 @@ void ScriptEngine::run_whole(CommandContext& context, bool is_transaction, const
   context.writes = nullptr;
   const std::unique_ptr<CacheSavepoint> savepoint = std::move(savepoint_);
   if (!writes.is_cancelled()) return savepoint->commit();
+  context.reply.out().truncate(start);
+  if (runs_to_end(&writes)) {
+    savepoint->commit();
+    return context.reply.error(writes.error());
+  }
   savepoint->roll_back();
   if (context.messages != nullptr) context.messages->clear();
-  context.reply.out().truncate(start);
   context.reply.error(writes.error_for(is_transaction));
 }
 
@@ -336,8 +342,10 @@ void ScriptEngine::run_within_limits(CommandContext& context) {
     const std::string_view why = end == End::kKilled  ? "ERR Script killed by user with SCRIPT KILL"
                                  : end == End::kEnded ? "ERR the script was ended"
                                                       : kHeldUpOthers;
-    writes->cancel(fmt::format("{}; it has had no effect", why));
+    const std::string_view effect = runs_to_end(writes) ? "the writes so far remain" : "it has had no effect";
+    writes->cancel(fmt::format("{}; {}", why, effect));
   }
+  if (runs_to_end(writes)) return;
   const lua::Interpreter::Refusals after = lua_->refusals();
   if (after.of_memory != before.of_memory) writes->refuse(std::string(kNoLuaMemory), /*in_script=*/true);
   if (after.of_replies != before.of_replies)

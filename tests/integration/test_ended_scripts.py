@@ -172,6 +172,20 @@ def a_cache_rolls_back_a_script_that_holds_up_others():
 
 
 @case(timeout=60)
+def a_script_that_a_cache_cannot_roll_back_outlasts_its_time_limit():
+    with Cluster(1, dataserver_flags=LIMIT) as cluster:
+        shop = two_tenants(cluster)
+        fill = "for i = 1, 11000 do redis.call('SET', i, i) end "
+        wait = " local function ms() local t = redis.call('TIME') return t[1] * 1e3 + t[2] / 1e3 end local last = ms() + 800 while ms() < last do end"
+        with shop.connect() as client, logged_in(cluster.proxy, "other") as other, cluster["a"].connect() as outsider:
+            client.send_command("EVAL", fill + FLUSH + wait + " return redis.call('INCR', 'new')", 0)
+            wait_unkillable(outsider)
+            assert other.command("SET", "k", 1) == "OK"
+            reply = client.reply()
+            expect_limit(reply == 2, f"the script was stopped: {reply}")
+
+
+@case(timeout=60)
 def all_tenants_together_stay_within_the_memory_for_scripts():
     """Each leaves behind what it can: texts, compiled code and garbage."""
     with Cluster(1, dataserver_flags=("--script-memory", "8mb")) as cluster:

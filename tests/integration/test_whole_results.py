@@ -22,7 +22,7 @@ WRITES = """
     redis.call('INCR', 'number') redis.call('SET', 'new', 1) redis.call('PERSIST', 'expiring') redis.call('DEL', 'large set')
     redis.call('SETBIT', 'bits', 7, 1) redis.call('APPEND', 'bits', 'x') redis.call('SETRANGE', 'bits', 0, 'abc')
     redis.call('SETRANGE', 'long text', 5000000, 'x') redis.call('APPEND', 'long text', 'y')
-    redis.call('SETRANGE', 'dense log', 20, 'patched') redis.call('DEL', 'dense log')
+    redis.call('EXPIRE', 'dense log', 999) redis.call('SETRANGE', 'dense log', 20, 'patched') redis.call('DEL', 'dense log')
     redis.call('LPOP', 'large list', 100) redis.call('RENAME', 'large list', 'list') redis.call('HSET', 'large hash', 'a', 'b')
     redis.call('ZPOPMIN', 'large zset') redis.call('XREADGROUP', 'GROUP', 'readers', 'carol', 'STREAMS', 'stream', '>')
     for i = 1, 100 do redis.call('SET', 'many' .. i % 40, i) end
@@ -126,6 +126,38 @@ def a_cache_rolls_back_a_flush():
         assert is_refused(transaction(client, ("FLUSHDB",), ("SET", "text", 1), ("SETRANGE", "large", 100 * MB, "x")), "OOM")
         keyspace.expect_same(held_by(server), expected)
         assert transaction(client, ("FLUSHDB",), ("SET", "text", 1), ("KEYS", "*")) == ["OK", "OK", [b"text"]]
+
+
+@case(timeout=60)
+def a_cache_runs_to_the_end_after_a_large_flush():
+    with standalone(*FLAGS) as server, connected(server) as client:
+        assert client.command("EVAL", "for i = 1, 11000 do redis.call('SET', i, i) end", 0) is None
+        reply = transaction(client, ("FLUSHDB",), ("SADD", "set", 1), ("SRANDMEMBER", "set", -4000000), ("SETRANGE", "large", 60 * MB, "x"))
+        assert says(reply[2], "too large") and reply[:2] + reply[3:] == ["OK", 1, 60 * MB + 1], reply
+        assert client.command("DBSIZE") == 2
+
+
+@case(timeout=60)
+def a_full_savepoint_refuses_nothing():
+    with standalone("--max-memory", "64mb", "--buffer-memory", "32mb") as server, connected(server) as client:
+        keyspace.pipelined(client, [("SETRANGE", number, 100_000, "x") for number in range(500)])
+        expire = [("EXPIRE", number, 999) for number in range(500)]
+        # An expiry time is saved without its value, so this can still be rolled back.
+        assert is_refused(transaction(client, *expire, ("SETRANGE", "large", 100 * MB, "x")), "OOM")
+        assert client.command("TTL", 0) == -1 and client.command("STRLEN", 0) == 100_001
+        assert transaction(client, *expire) == [1] * 500
+        assert client.command("EVAL", "for i = 0, 499 do redis.call('RENAME', i, 'new' .. i) end return #redis.call('KEYS', 'new*')", 0) == 500
+
+
+@case(timeout=60, slow=True)
+def a_flush_that_is_rolled_back_leaves_a_group_reader_waiting():
+    with ReplicatedCluster(1) as cluster, connected(cluster.proxy) as client, connected(cluster.proxy) as reader:
+        assert client.command("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM") == "OK"
+        reader.send_command("XREADGROUP", "GROUP", "group", "reader", "BLOCK", 0, "STREAMS", "stream", ">")
+        eventually(lambda: b"blocked_clients:1\r\n" in client.command("INFO", "clients"), "the reader waits")
+        assert is_refused(transaction(client, ("FLUSHDB",), ("SETRANGE", "large", 20 * MB, "x")), "exceeds maximum")
+        assert client.command("XADD", "stream", "1-1", "f", "v") == b"1-1"
+        assert reader.reply() == [[b"stream", [[b"1-1", [b"f", b"v"]]]]]
 
 
 @case(timeout=60)
