@@ -1,6 +1,7 @@
 """`ringhold export` exits with 0 only if its target can serve every key, and refuses no target that could."""
 
 import contextlib
+import random
 import shutil
 import signal
 
@@ -102,6 +103,24 @@ def the_replicas_have_every_key_at_the_end():
         compare(replica, source)
 
 
+@case(slow=True)
+def a_stalled_replica_is_refused_early():
+    clocks = Clocks("target")
+    with standalone() as source, clocked(clocks, "target") as master:
+        send(source, ("SET", "key", 1))
+        send(master, ("SET", "old", 1), ("CONFIG", "SET", "repl-diskless-sync-delay", 0, "repl-timeout", 3600))
+        with RealRedis("redis7", "--replicaof", "127.0.0.1", master.port) as replica:
+            eventually(lambda: send(master, ("SET", "old", 1), ("WAIT", 1, 100))[-1] == 1, "the replica follows")
+            replica.signal(signal.SIGSTOP)
+            try:
+                eventually(lambda: master.redis().info("replication")["slave0"]["lag"] >= 2, "the replica is silent")
+                clocks.shift("target", 40)
+                is_refused_early(source, master, ["--replace"], "repair or stop that replica")
+            finally:
+                replica.signal(signal.SIGCONT)
+            done(source, "export", master.url, "--replace")
+
+
 @case(variants={"ahead": 7200, "behind": -7200})
 def keys_keep_their_time_to_live_under_another_clock(seconds):
     clocks, archive = Clocks("target"), workspace.new_folder("archive")
@@ -177,6 +196,14 @@ def a_valkey_user_needs_only_the_databases_that_are_filled():
 
 
 @case()
+def a_user_without_exec_is_refused_early():
+    with standalone() as source, RealRedis() as target:
+        send(source, ("SET", "key", 1))
+        send(target, ("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all", "-exec"))
+        expect_words(refused(source, "export", f"redis://shop:secret@127.0.0.1:{target.port}", "--dry-run")["error"], "has refused EXEC")
+
+
+@case()
 def other_databases_and_libraries_are_no_obstacle():
     with standalone() as source, RealRedis() as target:
         send(source, ("SET", "key", 1), library("ours", "return 1"))
@@ -210,16 +237,29 @@ SHAPES = {
     "one_sorted_set": lambda: [("ZADD", "z", *(word for i in range(start, start + 5000) for word in (i, f"m{i}"))) for start in range(0, 30_000, 5000)],
     "one_stream": lambda: [("XADD", "stream", "*", "event", f"{i:0200}") for i in range(8000)],
     "small_hashes": lambda: [("HSET", f"user:{i}", *(word for field in range(20) for word in (f"field{field}", i))) for i in range(8000)],
+    "fractions": lambda: [("ZADD", f"z{i}", *(word for j in range(100) for word in (j / 7 + 0.01, j))) for i in range(600)],
+    "places": lambda: [("GEOADD", f"z{i}", *(word for j in range(100) for word in (j, j / 2, j))) for i in range(1000)],
+    "pending_entries": lambda: [
+        *(("XADD", f"stream{i % 10}", f"1-{i + 1}", "a", "b") for i in range(15_000)),
+        *(("XGROUP", "CREATE", f"stream{i}", "group", 0) for i in range(10)),
+        *(("XREADGROUP", "GROUP", "group", "ann", "STREAMS", f"stream{i}", ">") for i in range(10)),
+    ],
+    "expiring_fields": lambda: [
+        words for i in range(10_000) for words in (("HSET", f"h{i}", "a", 1), ("HPEXPIREAT", f"h{i}", FAR_DEADLINE, "FIELDS", 1, "a"))
+    ],
+    "compressed_lists": lambda: [("RPUSH", f"list{i % 30}", random.Random(i).randbytes(200) + b"job " * 200) for i in range(6000)],
 }
 
 
-@case(slow=True, timeout=120, variants=RELEASES)
+@case(slow=True, timeout=240, variants=RELEASES)
 def the_plan_knows_how_much_memory_keys_take(release):
     for shape, commands in SHAPES.items():
-        with standalone() as source, RealRedis(release) as target:
+        if shape == "expiring_fields" and release == "redis7":
+            continue
+        with standalone() as source, RealRedis(release, "--list-compress-depth", 1) as target:
             send(source, *commands())
             report = done(source, "export", target.url)
-            in_buffer = report["bytes"] if report["keys"] == 1 else 0
+            in_buffer = report["bytes"] // report["keys"]
             full = used_memory(target)
             send(target, ("FLUSHALL", "SYNC"))
             empty = used_memory(target)
@@ -272,6 +312,17 @@ def a_library_that_the_server_cannot_run_is_refused():
         with RealRedis(folder=file.parent) as reader:
             assert ask(reader, "FCALL", "harmless", 0) == b"server"
         assert done(source, "export", new_file(), "--format", "valkey")["libraries"] == 3
+
+
+@case()
+def a_variable_is_also_found_in_the_table_of_globals():
+    needy = {"indexed": "return _G['server'].call('PING')", "dotted": "local server = _G . server return 1", "timed": 'return _G["os"].clock()'}
+    portable = "local my_G = {server = 1} return (rawget(_G, 'server') or _G.redis).call('ECHO', my_G.server) -- _G.server\n"
+    with standalone() as source, RealRedis() as target:
+        send(source, library("portable", portable), *(library(name, body) for name, body in needy.items()))
+        assert {row["library"] for row in refused(source, "export", target.url, "--dry-run")["misfits"]} == set(needy)
+        done(source, "export", target.url, "--skip", "function")
+        assert ask(target, "FCALL", "portable", 0) == b"1"
 
 
 @case(full_only=True)

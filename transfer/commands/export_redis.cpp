@@ -253,6 +253,7 @@ class RedisDestination final : public ExportDestination {
     if (fits) fits = check_libraries(*target_, contents_.state.libraries, replaces());
     if (fits) fits = check_further_commands();
     if (fits && databases_to_empty().any()) fits = target_->check_permitted({"FLUSHDB", "SYNC"});
+    if (fits) fits = check_replicas_answer(*target_, context_.progress);
     if (fits) fits = target_->watch_markers(databases_to_write_);
     if (fits) fits = check_existing_keys();
     if (fits) warn_of_kept_databases();

@@ -13,6 +13,31 @@
 
 namespace ringhold::transfer {
 
+Result<void> check_replicas_answer(RedisTarget& target, Progress& progress) {
+  Tasks& tasks = target.tasks();
+  const MonoTime began = tasks.now();
+  Result<RedisStatus> status = target.status_at_open();
+  for (bool is_first_look = true; status; status = target.status()) {
+    std::vector<RedisStatus::Replica> silent = status->replicas();
+    std::erase_if(silent, [](const auto& replica) {
+      return !replica.is_online || replica.silence < limits::kExportReplicaSilence;
+    });
+    if (silent.empty()) return {};
+    const RedisStatus::Replica& worst = *std::ranges::max_element(silent, {}, &RedisStatus::Replica::silence);
+    // A healthy replica also seems silent just after its master was blocked, so each gets some time to answer.
+    const auto waited = tasks.now() - began;
+    if (waited > limits::kExportReplicaTimeout ||
+        (waited > limits::kExportReplicaSilence && worst.silence > limits::kExportReplicaTimeout))
+      return Error{
+          fmt::format("the replica {} of {} has not answered for {} s, so it would not receive the keys; "
+                      "nothing was changed: repair or stop that replica",
+                      printable(worst.address), target.name(), worst.silence.count())};
+    if (std::exchange(is_first_look, false)) progress.begin("waiting for the replicas");
+    tasks.sleep(limits::kExportReplicaPollInterval);
+  }
+  return status.error();
+}
+
 Result<void> FinalLook::check_everything(DatabaseSet databases, const ExportedState& expected,
                                          const ExportClocks& clocks) {
   Result<void> whole = check_replicated();

@@ -27,6 +27,10 @@ struct ExportClocks {
   UnixMs shift = 0;         // How far the server's clock is ahead of the cluster's.
 };
 
+// Foresees a failure of FinalLook::check_replicated(), and changes nothing. It waits for replicas that had fallen silent
+// when the target was opened, and fails if one stays so.
+Result<void> check_replicas_answer(RedisTarget& target, Progress& progress);
+
 class FinalLook {
  public:
   // The arguments must outlive this object. `replicas` is the number of replicas that the server had before.

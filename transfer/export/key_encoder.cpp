@@ -152,7 +152,9 @@ void CommandList::append(CommandList more) {
 Result<std::optional<EncodedKey>> KeyEncoder::take(const Record& record) {
   Result<std::optional<ExportedValue>> whole = values_.add(record);
   if (!whole) return whole.error();
-  unreported_memory_bytes_ += estimate_memory_bytes(record, options_.abilities);
+  RedisAbilities used = options_.abilities;
+  if (options_.drops_field_deadlines) used.has_field_deadlines = false;
+  unreported_memory_bytes_ += estimate_memory_bytes(record, used);
   if (!*whole) return std::optional<EncodedKey>();
   ExportedValue& value = **whole;
   if (options_.drops_field_deadlines && value.earliest_expiry != kNoDeadline)

@@ -26,6 +26,8 @@ inline constexpr auto kExportExpiryHorizon = std::chrono::hours(7 * 24);
 // How long to wait for a replica that has disappeared, or that acknowledges nothing. Sentinels need up to 20 s to
 // turn a master whose replica they have promoted into a replica.
 inline constexpr auto kExportReplicaTimeout = std::chrono::seconds(30);
+// A replica answers its master every second. One that has been silent for this long may be stalled.
+inline constexpr auto kExportReplicaSilence = std::chrono::seconds(3);
 // How long to wait for a replica that is loading a full copy of its master, which shows no progress.
 inline constexpr auto kExportReplicaSyncTimeout = std::chrono::minutes(15);
 // The pause between two looks at the replicas.

@@ -31,6 +31,9 @@ struct RedisAbilities {
   bool has_lean_tables =
       false;  // True from Redis 8.2 and Valkey 8.1 on, whose tables have no separate entries.
   bool has_jemalloc = false;
+  bool has_short_scores = false;       // False for Redis 7.0, which writes a fraction with 17 digits.
+  bool packs_field_deadlines = false;  // False for Valkey, which has no listpack with expiring fields.
+  std::size_t list_compress_depth = 0;
   CompactBounds hashes = {.items = 512};
   CompactBounds sets;
   CompactBounds sorted_sets;

@@ -35,7 +35,8 @@ std::vector<RedisStatus::Replica> RedisStatus::replicas() const {
     if (!is_all_digits(number) || port == "0") continue;
     found.push_back({.address = fmt::format("{}:{}", info_line_part(line, "ip"), port),
                      .is_online = info_line_part(line, "state") == "online",
-                     .offset = parse_uint64(info_line_part(line, "offset")).value_or(0)});
+                     .offset = parse_uint64(info_line_part(line, "offset")).value_or(0),
+                     .silence = std::chrono::seconds(parse_int64(info_line_part(line, "lag")).value_or(0))});
   }
   return found;
 }

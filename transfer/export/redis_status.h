@@ -1,6 +1,7 @@
 // RedisStatus: what the Redis of an export has said about itself at one moment. This code does no I/O.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,8 +15,9 @@ namespace ringhold::transfer {
 struct RedisStatus {
   struct Replica {
     std::string address;
-    bool is_online = false;    // False while it is loading a full copy.
-    std::uint64_t offset = 0;  // How much of the replication stream it has acknowledged.
+    bool is_online = false;          // False while it is loading a full copy.
+    std::uint64_t offset = 0;        // How much of the replication stream it has acknowledged.
+    std::chrono::seconds silence{};  // The time since it last answered its master.
   };
 
   // Returns by how much the server's clock is at least ahead of a clock that is `lead` ahead of this machine's.

@@ -159,6 +159,11 @@ Result<void> RedisTarget::probe_commands() {
   Result<void> permitted = check_permitted({"RESTORE", key, "0", ""});
   if (permitted) permitted = check_permitted({"SET", key, "", "XX"});
   if (permitted) permitted = check_permitted({"DEL", key});
+  // EXEC cannot be queued, so it is tried on an empty transaction.
+  for (const std::string_view command : {"MULTI", "EXEC"}) {
+    if (!permitted) break;
+    if (const Result<ReplyValue> reply = call({command}); !reply) permitted = reply.error();
+  }
   if (!permitted) return permitted;
   // No narrower key pattern than ~* is likely to match this name.
   const auto any_key = probe({"RESTORE", "(any key)", "0", ""});
@@ -185,6 +190,8 @@ void RedisTarget::read_release() {
   abilities_.lua = {.has_server = is_valkey, .has_os = release >= 704};
   abilities_.has_lean_tables = release >= (is_valkey ? 801U : 802U);
   abilities_.has_jemalloc = info.text("mem_allocator").starts_with("jemalloc");
+  abilities_.has_short_scores = release >= 702;
+  abilities_.packs_field_deadlines = !is_valkey;
   // Older releases have no listpacks for sets.
   if (release < 702) abilities_.sets.items = 0;
   abilities_.has_stream_producers = !is_valkey && release >= 808;
@@ -197,6 +204,7 @@ void RedisTarget::read_settings() {
       {"client-query-buffer-limit", &abilities_.request_bytes_max},
       {"hash-max-listpack-entries", &abilities_.hashes.items},
       {"hash-max-listpack-value", &abilities_.hashes.item_bytes},
+      {"list-compress-depth", &abilities_.list_compress_depth},
       {"set-max-listpack-entries", &abilities_.sets.items},
       {"set-max-listpack-value", &abilities_.sets.item_bytes},
       {"set-max-intset-entries", &abilities_.intset_items},
