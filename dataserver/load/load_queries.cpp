@@ -46,7 +46,7 @@ void answer_scan(CommandContext& context, Database database) {
   for (const std::string_view key : keys) context.reply.bulk(key);
 }
 
-void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet& served) {
+void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet& served, bool with_bytes) {
   if (!served[unit_of(key.slot)])
     return context.reply.error(fmt::format("{} the key is elsewhere", kLoadMoving));
   const Entry* entry = context.store.peek(key);
@@ -54,9 +54,10 @@ void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet&
     return context.reply.null();
   const ValueDigest digest = ValueDigest::of(*entry, context.now);
   if (digest.has_expired()) return context.reply.null();
-  context.reply.array(2);
+  context.reply.array(with_bytes ? 3 : 2);
   context.reply.integer(static_cast<std::int64_t>(digest.value()));
   context.reply.integer(entry->deadline());
+  if (with_bytes) context.reply.integer(static_cast<std::int64_t>(context.store.entry_bytes(*entry)));
 }
 
 void answer_read(CommandContext& context, const LoadJobs& jobs) {
@@ -86,13 +87,16 @@ void answer_load_query(const CommandRow& row, CommandContext& context, const Loa
                        LeftOutUsers left_out, const SlotSet& served) {
   if (row.id == CommandId::kLoadStatus) return answer_status(context, jobs, left_out);
   if (row.id == CommandId::kLoadRead) return answer_read(context, jobs);
-  const std::optional<std::uint64_t> number = parse_uint64(context.args[3]);
+  const bool with_bytes = context.args[3].ends_with('+');
+  const std::optional<std::uint64_t> number =
+      parse_uint64(context.args[3].substr(0, context.args[3].size() - (with_bytes ? 1 : 0)));
   if (!number || *number > kWholeDatabases) return context.reply.error("ERR DB index is out of range");
   const Database database{static_cast<std::uint8_t>(*number)};
   if (row.id == CommandId::kLoadScan) return answer_scan(context, database);
   const auto keys = context.args.subspan(4);
   context.reply.array(keys.size());
-  for (const std::string_view key : keys) answer_digest(context, context.store.hash(key, database), served);
+  for (const std::string_view key : keys)
+    answer_digest(context, context.store.hash(key, database), served, with_bytes);
 }
 
 }  // namespace ringhold

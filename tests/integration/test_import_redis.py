@@ -243,7 +243,7 @@ def failover_and_kill_under_load(release):
         assert info(new, "sync_full") == "0" and "sends all its keys again" not in importer.log()
 
         send(node, ("SET", "written here", 1))
-        assert done(node, *FINISH)["finished"]
+        expect_words(refused(node, *FINISH)["error"], "finished already")
         assert expect_untouched(node, lambda: done(node, "import", address.url, "--follow"))["loaded"] is False
         expect_words(expect_untouched(node, lambda: refused(node, "import", address.url, "--follow", "--replace"))["error"], "--again")
 

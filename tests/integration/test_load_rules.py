@@ -105,7 +105,62 @@ def a_merge_whose_keys_were_evicted_fails_and_can_be_repeated():
         assert ask(target, "DBSIZE") == 120
 
 
+@case()
+def an_overwritten_key_frees_only_its_old_memory():
+    with RealRedis() as source, standalone() as target:
+        send(source, *(("SET", key, "v" * 4000) for key in range(500)), ("SAVE",))
+        send(target, *(("SET", key, "short") for key in range(500)))
+        words = ("import", source.folder / "dump.rdb", "--merge", "overwrite")
+        admin(target, "CONFIG", "SET", "maxmemory", used_memory(target) + 1_000_000)
+        for dry in (["--dry-run"], []):
+            expect_words(refused(target, *words, *dry)["error"], "needs about")
+        admin(target, "CONFIG", "SET", "maxmemory", used_memory(target) + 2_600_000)
+        for again in ([], ["--again"]):
+            assert done(target, *words, *again)["keys"] == 500
+
+
+@case(slow=True)
+def a_merge_that_has_evicted_other_keys_fails():
+    archive = workspace.new_folder("archive")
+    with standalone() as source, standalone() as target, Relay(target, up=1_000_000) as relay:
+        send(source, *ballast(3))
+        done(source, "backup", archive)
+        send(target, *(("SET", f"mine:{key}", "v" * 50_000, "EX", 1800) for key in range(80)))
+        restore = Transfer(relay, "restore", archive, "--merge", "keep").start()
+        restore.wait_until(relay.is_holding, "it is loading")
+        admin(target, "CONFIG", "SET", "maxmemory-policy", "volatile-lru", "maxmemory", "6mb")
+        relay.release()
+        expect_words(restore.report(1)["error"], "has evicted", "--max-memory")
+
+
 # --- Repeated and overlapping commands ---
+
+
+@case()
+def a_repetition_is_known_after_other_loads_and_in_another_spelling():
+    with RealRedis() as source, standalone() as target:
+        send(source, ("SET", "key", 1), ("SAVE",))
+        file = source.folder / "dump.rdb"
+        done(target, "import", file, "--replace")
+        done(target, "import", source.url, "--scan", "--replace")
+        done(target, "import", file, "--merge", "keep")
+        send(target, ("SET", "key", "newer"))
+        for words in ([file], [f"{source.folder}/./dump.rdb"], [f"{source.url}/0", "--scan"]):
+            expect_words(refused(target, "import", *words, "--replace")["error"], "--again")
+        assert ask(target, "GET", "key") == b"newer"
+        assert done(target, "import", file, "--replace", "--again")["loaded"]
+
+
+@case()
+def a_repetition_fails_if_the_keys_are_gone():
+    archive = workspace.new_folder("archive")
+    with standalone() as node:
+        for database in (0, 1):
+            send(node, ("SET", "key", 1), database=database)
+        done(node, "backup", archive)
+        assert [done(node, "restore", archive, "--replace")["loaded"] for _ in range(2)] == [True, False]
+        send(node, ("FLUSHDB",))
+        expect_words(refused(node, "restore", archive, "--replace")["error"], "The cluster now lacks 1 key", "--again")
 
 
 @case(slow=True)
@@ -136,6 +191,8 @@ def the_rehearsal_is_not_repeated_after_the_switch():
         assert done(target, "import", "--finish")["finished"] and importer.report()["finished"]
         send(target, ("SET", "key", "newer"))
         expect_words(expect_untouched(target, lambda: refused(target, "import", source.url, "--replace"))["error"], "--again")
+        done(target, "import", source.url, "--merge", "keep")
+        expect_words(expect_untouched(target, lambda: refused(target, "import", source.url, "--follow", "--replace"))["error"], "--again")
 
 
 @case(slow=True)

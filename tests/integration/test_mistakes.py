@@ -192,7 +192,7 @@ def a_terminal_is_asked_before_keys_are_deleted():
             (("import", file, "--merge", "overwrite"), None, None, 4),
             (("import", file, "--replace"), "Delete 4 keys of database 0?", "y", 1),
             (("undo-flush",), "database 0: load 3 keys, leave 1 key", "y", 4),
-            (("import", file, "--replace", "--yes"), None, None, 1),
+            (("import", file, "--replace", "--again", "--yes"), None, None, 1),
         ):
             with Terminal(client(server, *words)) as terminal:
                 if question:

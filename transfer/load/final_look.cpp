@@ -66,11 +66,17 @@ Result<void> look_up_merged_keys(Cluster& cluster, const Target& now, const Deli
     return most != 0 && shard.info.used_bytes > most - most / kNearlyFullPart;
   });
   if (full == now.shards.end()) return {};
-  MissingKeys sink(cluster, now, delivery);
-  if (Result<void> read = delivery.read(sink); !read) return read;
-  const Result<std::uint64_t> missing = sink.count();
+  const Result<std::uint64_t> missing = count_missing_keys(cluster, now, delivery);
   if (!missing) return missing.error();
-  if (*missing == 0) return {};
+  if (*missing == 0) {
+    const std::uint64_t before = delivery.evictions.value_or(0);
+    const std::uint64_t after = delivery.evictions ? count_evictions(cluster, now).value_or(0) : 0;
+    if (after <= before) return {};
+    return Error{
+        fmt::format("the cluster has evicted {} during the merge, and shard '{}' is full: raise its "
+                    "--max-memory (CONFIG SET maxmemory)",
+                    counted(after - before, "key"), full->name.name)};
+  }
   return Error{fmt::format(
       "the cluster lacks {} of the source, and shard '{}' is full enough to evict: raise its --max-memory "
       "(CONFIG SET maxmemory)",
@@ -93,6 +99,24 @@ Result<void> check_clocks_held(const Target& now, const Delivery& delivery, Unix
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> count_evictions(Cluster& cluster, const Target& target) {
+  const auto has_limit = [](const TargetShard& shard) { return shard.info.memory_bytes_max != 0; };
+  if (std::ranges::none_of(target.shards, has_limit)) return std::nullopt;
+  const Result<std::string> stats =
+      ShardLink(cluster, target.shards.front().name).call_for_text({"INFO", "stats"});
+  constexpr std::string_view kField = "\nevicted_keys:";
+  const std::size_t at = stats ? stats->find(kField) : std::string::npos;
+  if (at == std::string::npos) return std::nullopt;
+  const std::string_view rest = std::string_view(*stats).substr(at + kField.size());
+  return parse_uint64(rest.substr(0, rest.find('\r')));
+}
+
+Result<std::uint64_t> count_missing_keys(Cluster& cluster, const Target& now, const Delivery& delivery) {
+  MissingKeys sink(cluster, now, delivery);
+  if (const Result<void> read = delivery.read(sink); !read) return read.error();
+  return sink.count();
+}
 
 Result<void> check_delivered(Cluster& cluster, const Target& now, const LoadSpec& job,
                              const Delivery& delivery) {

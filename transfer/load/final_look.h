@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 
 #include "transfer/load/fit_check.h"
 
@@ -20,11 +21,20 @@ struct Delivery {
   std::function<Result<void>(RecordSink&)> read;
   UnixMs deadlines_later_by = 0;
   bool may_repeat_keys = false;  // If true, `contents` may count a key twice.
+  // For a merge, the result of count_evictions() before the first key was sent.
+  std::optional<std::uint64_t> evictions = {};
 };
+
+// Returns the number of keys that the cluster has evicted, or nullopt if no shard has a --max-memory or the number
+// is not known.
+std::optional<std::uint64_t> count_evictions(Cluster& cluster, const Target& target);
+
+// Returns the number of keys of `delivery` that the shards lack. Keys that may have expired are not counted.
+Result<std::uint64_t> count_missing_keys(Cluster& cluster, const Target& now, const Delivery& delivery);
 
 // Returns an error if the shards lack keys of `delivery`. `now` is the target with the job still open.
 // Databases that are closed to clients are counted. The keys of a merge are looked up, but only if a shard is
-// full enough to evict, because clients may have deleted any of them.
+// full enough to evict, because clients may have deleted any of them. Other keys that were evicted meanwhile are an error too.
 Result<void> check_delivered(Cluster& cluster, const Target& now, const LoadSpec& job,
                              const Delivery& delivery);
 

@@ -1,5 +1,7 @@
 #include "transfer/load/key_probe.h"
 
+#include <algorithm>
+
 #include "common/base/limits.h"
 
 namespace ringhold::transfer {
@@ -13,8 +15,14 @@ constexpr std::uint64_t kProbedBytesMax = 4 * limits::kMiB;
 
 }  // namespace
 
+void KeyProbe::Sums::add(std::uint64_t bytes, std::int64_t old_bytes) {
+  taken += bytes;
+  growth += static_cast<std::int64_t>(bytes) - old_bytes;
+  peak = std::max(peak, growth);
+}
+
 void KeyProbe::take(const Record& record, Database database, std::size_t shard, std::uint64_t bytes) {
-  if (target_.shards[shard].status.keys[database.number] == 0) return;
+  if (target_.shards[shard].status.keys[database.number] == 0) return sums_[shard].add(bytes, 0);
   NamedKey key{database, std::string(record.key)};
   if (!record.is_last) {
     bytes_of_split_values_[key] += bytes;
@@ -43,16 +51,19 @@ void KeyProbe::look_up_pending() {
 
 Result<void> KeyProbe::look_up(std::size_t shard, const std::vector<ExistingKeys::Key>& keys) {
   ShardLink& link = links_.try_emplace(shard, cluster_, target_.shards[shard].name).first->second;
-  const std::string database = std::to_string(keys.front().database.number);
+  const bool tells_bytes = target_.shards[shard].info.level >= kLevelOfCompleteExports;
+  const std::string database = std::to_string(keys.front().database.number) + (tells_bytes ? "+" : "");
   std::vector<std::string_view> words = {"LOAD", "DIGEST", link.shard().id, database};
   for (const ExistingKeys::Key& key : keys) words.emplace_back(key.name);
   const Result<ReplyValue> reply = link.call(words);
   if (!reply) return reply.error();
   if (reply->elements.size() != keys.size()) return explain(*reply, link.shard());
   for (std::size_t at = 0; at < keys.size(); ++at) {
-    if (reply->elements[at].elements.empty()) continue;
+    const std::vector<ReplyValue>& about = reply->elements[at].elements;
+    sums_[shard].add(keys[at].bytes, about.size() > 2 ? about[2].integer : 0);
+    if (about.empty()) continue;
     existing_keys_.add(keys[at].database, keys[at].name, keys[at].bytes);
-    found_bytes_[shard] += keys[at].bytes;
+    sums_[shard].found += keys[at].bytes;
   }
   return {};
 }

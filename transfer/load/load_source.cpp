@@ -12,6 +12,7 @@
 #include "transfer/load/function_plan.h"
 #include "transfer/load/key_probe.h"
 #include "transfer/load/key_sender.h"
+#include "transfer/load/load_history.h"
 #include "transfer/load/memory_check.h"
 #include "transfer/load/plan_text.h"
 
@@ -33,14 +34,13 @@ struct LoadNote {
     note.deadlines_later_by = static_cast<UnixMs>(in.u64());
     return note;
   }
-  // Encodes the note. `total_keys` is omitted if it is 0. See LoadSpec::total_keys.
+  // Encodes the note. `total_keys` may be 0. See LoadSpec::total_keys.
   std::string encode(std::uint64_t total_keys) const {
     ByteBuffer bytes;
     WireWriter out(bytes);
-    for (const std::uint64_t number :
-         {fingerprint, static_cast<std::uint64_t>(moment), static_cast<std::uint64_t>(deadlines_later_by)})
+    for (const std::uint64_t number : {fingerprint, static_cast<std::uint64_t>(moment),
+                                       static_cast<std::uint64_t>(deadlines_later_by), total_keys})
       out.u64(number);
-    if (total_keys != 0) out.u64(total_keys);
     return std::string(bytes.view());
   }
 
@@ -93,7 +93,10 @@ class SourceLoad {
       return free.error();
     if (const Result<void> read = check(); !read) return read.error();
     if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
-    if (const LoadJob* done = job_to_protect(); done != nullptr) return refuse_repetition(*done);
+    if (const LoadJob* done = job_to_protect(); done != nullptr)
+      return refuse_repetition(fmt::format("`ringhold {}`", done->spec.title), done->changed_at);
+    if (const std::optional<UnixMs> time = earlier_completion())
+      return refuse_repetition("a load from this source", *time);
     if (const Result<void> fits = validate(); !fits) {
       report_.failure = fits.error().message;
       return std::move(report_);
@@ -243,6 +246,21 @@ class SourceLoad {
     return nullptr;
   }
 
+  // True if repeating the command would undo what clients have done. The keys of a lost shard are merged, but
+  // that brings back those that clients have deleted since.
+  bool is_harmful_to_repeat() const {
+    return opened_.same_if != SameLoad::kByFlush &&
+           (request_.existing == Existing::kReplace || request_.existing == Existing::kOverwrite ||
+            !request_.selection.shard().empty());
+  }
+
+  // Like job_to_protect(), but also finds a load that others have followed, or whose source was spelled otherwise.
+  std::optional<UnixMs> earlier_completion() const {
+    if (!is_harmful_to_repeat() || !may_be_repetition()) return std::nullopt;
+    return last_completion(target_, LoadIdentity::of(cluster_, request_),
+                           target_.filled(options_.spec.databases));
+  }
+
   // Returns a cache that has slots of the completed job but no record of it, or null. Either it has lost the
   // job's keys in a crash, or it was added later.
   const TargetShard* cache_without(const LoadJob& job) const {
@@ -256,16 +274,32 @@ class SourceLoad {
     return nullptr;
   }
 
-  Report refuse_repetition(const LoadJob& job) {
-    report_.fields.flag("loaded", false).time("completed", job.changed_at);
+  Report refuse_repetition(const std::string& what, UnixMs completed_at) {
+    report_.fields.flag("loaded", false).time("completed", completed_at);
     report_.failure = fmt::format(
-        "`ringhold {}` was completed at {}, and clients may have written since; nothing was changed. "
+        "{} was completed at {}, and clients may have written since; nothing was changed. "
         "To overwrite their writes with what the source has now, say --again",
-        job.spec.title, format_time(job.changed_at));
+        what, format_time(completed_at));
     return std::move(report_);
   }
 
-  Report report_completed(const LoadJob& job) {
+  Result<std::uint64_t> count_keys_lost_since(const LoadJob& job) const {
+    Result<std::uint64_t> missing =
+        count_missing_keys(cluster_, target_, delivery(LoadNote::of(job).deadlines_later_by));
+    if (!missing || *missing == 0) return missing;
+    const Result<Layout> now = cluster_.layout();
+    if (!now) return now.error();
+    const bool is_resizing = now->topology != nullptr && units_wanted_elsewhere(*now->topology).any();
+    if (!is_resizing && now->version() == target_.layout.version()) return missing;
+    // A lookup does not find a key that is moving, so only an empty database proves a loss.
+    std::uint64_t lost = 0;
+    without(contents_.databases, target_.filled(contents_.databases)).for_each([&](Database one) {
+      lost += contents_.keys_by_database[one.number];
+    });
+    return lost;
+  }
+
+  Result<Report> report_completed(const LoadJob& job) {
     report_.lines.push_back(fmt::format(
         "nothing was loaded now: this command was completed at {}. To load once more, say --again",
         format_time(job.changed_at)));
@@ -279,7 +313,17 @@ class SourceLoad {
     }
     // A running Redis may have changed since the completed import. Report a failure, so that a script does
     // not assume that it has a current copy.
-    if (opened_.is_live || cache != nullptr) {
+    bool fails = opened_.is_live || cache != nullptr;
+    // An undone flush and a lost shard are repairs of a cluster in use, where clients go on deleting keys.
+    if (!fails && opened_.same_if != SameLoad::kByFlush && request_.selection.shard().empty()) {
+      const Result<std::uint64_t> missing = count_keys_lost_since(job);
+      if (!missing) return missing.error();
+      fails = *missing > 0;
+      if (fails)
+        report_.lines.back() +=
+            fmt::format(". The cluster now lacks {} of the source", counted(*missing, "key"));
+    }
+    if (fails) {
       report_.failure = std::move(report_.lines.back());
       report_.lines.pop_back();
     }
@@ -346,6 +390,7 @@ class SourceLoad {
                                   .read = [this](RecordSink& sink) { return read_source(sink); },
                                   .replaced = merges ? DatabaseSet() : options_.spec.databases,
                                   .merges = merges,
+                                  .overwrites = request_.existing == Existing::kOverwrite,
                                   .now = expired_until_};
     if (Result<void> fits = check_memory(cluster_, progress_, question); !fits) return fits;
     return request_.is_dry_run ? predict_errors() : Result<void>();
@@ -395,20 +440,26 @@ class SourceLoad {
     if (const Result<void> agreed = announce_plan(plan_, request_, progress_); !agreed) return agreed.error();
     if (const Result<void> ready = prepare_load(); !ready) return ready.error();
     options_.spec.note = note_.encode(request_.records_total_keys ? contents_.keys : 0);
+    append_history(options_.spec, is_harmful_to_repeat() ? LoadIdentity::of(cluster_, request_).command : 0,
+                   target_);
     return LoadRun::begin(cluster_, progress_, options_);
   }
 
-  Result<void> look_for_keys(const Target& now) {
+  Delivery delivery(UnixMs deadlines_later_by) const {
     // A resumed job keeps the shift of its first attempt, so its keys have less time left than was counted.
-    const std::chrono::milliseconds lost(std::max<UnixMs>(counted_shift_ - note_.deadlines_later_by, 0));
-    const Delivery delivery{.selection = selection(),
-                            .contents = contents_,
-                            .before = target_,
-                            .counted_at = counted_at_ - lost,
-                            .read = [this](RecordSink& sink) { return read_source(sink); },
-                            .deadlines_later_by = note_.deadlines_later_by,
-                            .may_repeat_keys = opened_.may_repeat_keys};
-    Result<void> found = check_delivered(cluster_, now, run_->spec(), delivery);
+    const std::chrono::milliseconds lost(std::max<UnixMs>(counted_shift_ - deadlines_later_by, 0));
+    return {.selection = selection(),
+            .contents = contents_,
+            .before = target_,
+            .counted_at = counted_at_ - lost,
+            .read = [this](RecordSink& sink) { return read_source(sink); },
+            .deadlines_later_by = deadlines_later_by,
+            .may_repeat_keys = opened_.may_repeat_keys,
+            .evictions = evictions_};
+  }
+
+  Result<void> look_for_keys(const Target& now) {
+    Result<void> found = check_delivered(cluster_, now, run_->spec(), delivery(note_.deadlines_later_by));
     if (!found) why_start_over_ = found.error().message;
     return found;
   }
@@ -425,6 +476,7 @@ class SourceLoad {
     if (!run) return run.error();
     run_ = std::move(*run);
     if (target_.open_job() == nullptr) plan_.count(run_->target());
+    if (is_merge(request_.existing)) evictions_ = count_evictions(cluster_, target_);
     progress_.begin("loading");
     KeySender sender(cluster_.tasks(), progress_, *run_, selection(), contents_.left_out,
                      {note_.deadlines_later_by, {}});
@@ -459,9 +511,10 @@ class SourceLoad {
   Target target_;
   bool may_resume_;
   std::string why_start_over_;
-  MonoTime counted_at_{};     // When `contents_` was counted.
-  UnixMs expired_until_ = 0;  // The FitCheck::Options::now of that count.
-  UnixMs counted_shift_ = 0;  // The deadline_shift() of that count.
+  MonoTime counted_at_{};                   // When `contents_` was counted.
+  UnixMs expired_until_ = 0;                // The FitCheck::Options::now of that count.
+  UnixMs counted_shift_ = 0;                // The deadline_shift() of that count.
+  std::optional<std::uint64_t> evictions_;  // See Delivery::evictions.
   OpenedSource opened_;
   Contents contents_;
   // The keys that KeyProbe has found in both the source and the cluster, until they are moved into `plan_`.

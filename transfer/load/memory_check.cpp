@@ -67,8 +67,10 @@ class MemoryMeter final : public RecordSink {
     std::vector<std::uint64_t> added;
     for (std::size_t shard = 0; shard < bytes_.size(); ++shard) {
       std::uint64_t bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(bytes_[shard], 0));
-      bytes -= std::min(bytes, probe_.found_bytes(shard));
-      added.push_back(has_filled_store_ ? bytes - bytes / kScratchSurplusPart : bytes);
+      if (!question_.overwrites) bytes -= std::min(bytes, probe_.found_bytes(shard));
+      if (has_filled_store_) bytes -= bytes / kScratchSurplusPart;
+      if (question_.overwrites) bytes -= std::min(bytes, probe_.freed_bytes(shard));
+      added.push_back(bytes);
     }
     return added;
   }

@@ -15,7 +15,8 @@ struct MemoryQuestion {
   // Passes the source's records to a sink once more.
   std::function<Result<void>(RecordSink&)> read;
   DatabaseSet replaced = {};  // The databases whose current keys will be deleted.
-  bool merges = false;        // If true, a key that exists already needs no more memory.
+  bool merges = false;        // If true, a key that exists already is kept or overwritten.
+  bool overwrites = false;    // If true, such a key needs the difference between its new and its old memory.
   UnixMs now = 0;             // See FitCheck::Options::now.
 };
 

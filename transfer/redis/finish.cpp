@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "transfer/base/times.h"
+#include "transfer/load/load_history.h"
 #include "transfer/redis/cut_over.h"
 #include "transfer/redis/limits.h"
 #include "transfer/redis/redis_commands.h"
@@ -23,7 +24,9 @@ Report finished_report(const LoadSpec& spec) {
   return report;
 }
 
-Result<Report> report_no_open_import(const Target& target, const JobChoice& choice) {
+// A finished import is no reason to succeed. It may have been a rehearsal, while the import that the user means
+// has not begun its job yet, or a cache has lost that job in a crash.
+Error no_open_import_error(const Target& target, const JobChoice& choice) {
   const std::vector<LoadSpec> open = target.all_open_jobs();
   for (const LoadSpec& spec : open) {
     if (choice.fits(spec))
@@ -42,13 +45,14 @@ Result<Report> report_no_open_import(const Target& target, const JobChoice& choi
   if (last == nullptr)
     return Error{
         "no import is following a source, or none has received its first copy yet: see `ringhold status`"};
-  Report report = finished_report(last->spec);
-  report.lines.push_back("it had been finished already, at " + format_time(last->changed_at));
-  return report;
+  return Error{
+      fmt::format("nothing was finished now: `ringhold {}` was finished already, at {}. If you have started "
+                  "an import since, wait until it is in step, and repeat this command",
+                  last->spec.title, format_time(last->changed_at))};
 }
 
 void warn_of_stale_keys(const LoadJob& job, Progress& progress) {
-  const std::optional<SourceShape> shape = decode_source_note(job.spec.note);
+  const std::optional<SourceShape> shape = decode_source_note(without_history(job.spec.note));
   if (shape && std::ranges::any_of(decode_position(job.position, shape->masters.size()),
                                    &MasterPosition::has_stale_keys))
     progress.warn(
@@ -170,7 +174,7 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   std::erase_if(following, [](const LoadSpec& spec) { return !spec.has_commands; });
   const Result<std::optional<LoadSpec>> chosen = choice.among(std::move(following));
   if (!chosen) return chosen.error();
-  if (!*chosen) return report_no_open_import(*target, choice);
+  if (!*chosen) return no_open_import_error(*target, choice);
   target->choose_job((*chosen)->name);
   const LoadJob* job = target->open_job();
   if (is_forced) warn_of_stale_keys(*job, progress);

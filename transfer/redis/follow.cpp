@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "transfer/base/times.h"
+#include "transfer/load/load_history.h"
 #include "transfer/load/memory_check.h"
 #include "transfer/load/plan_text.h"
 #include "transfer/redis/copies.h"
@@ -40,7 +41,7 @@ Report cut_over_report(const LoadCounts& counts) {
 
 // Returns a report if this import was already finished. Clients have written to the cluster since, and a
 // service manager that restarts the command must not undo their writes.
-std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
+std::optional<Report> report_if_finished(Cluster& cluster, const Target& target, const LoadRequest& request) {
   const DatabaseSet filled = target.filled(request.selection.targets(false));
   for (const TargetShard& shard : target.shards) {
     for (const LoadJob& job : shard.status.jobs) {
@@ -60,7 +61,16 @@ std::optional<Report> report_if_finished(const Target& target, const LoadRequest
       return report;
     }
   }
-  return std::nullopt;
+  if (request.existing != Existing::kReplace) return std::nullopt;
+  const std::optional<UnixMs> time = last_completion(target, LoadIdentity::of(cluster, request), filled);
+  if (!time) return std::nullopt;
+  Report report;
+  report.failure = fmt::format(
+      "nothing was loaded now: an import from this source was finished at {}. To overwrite what the cluster "
+      "has since, say --again",
+      format_time(*time));
+  report.fields.flag("finished", true).flag("loaded", false).time("completed", *time);
+  return report;
 }
 
 std::set<std::uint64_t> ended_imports(const Target& target, DatabaseSet databases) {
@@ -171,7 +181,8 @@ class FollowAttempt {
  private:
   static std::optional<SourceShape> known_shape(const Target& target) {
     const LoadJob* job = target.open_job();
-    std::optional<SourceShape> shape = job == nullptr ? std::nullopt : decode_source_note(job->spec.note);
+    std::optional<SourceShape> shape =
+        job == nullptr ? std::nullopt : decode_source_note(without_history(job->spec.note));
     if (!shape) return std::nullopt;
     const ShardPosition position = decode_position(job->position, shape->masters.size());
     for (std::size_t master = 0; master < position.size(); ++master) {
@@ -237,6 +248,8 @@ class FollowAttempt {
           "an import has been finished or given up while this one was receiving its copy; nothing was "
           "changed"};
     if (Result<void> allowed = LoadRun::check_existing(now, options); !allowed) return allowed;
+    // After the switch, no import from this source may delete keys, whatever its options.
+    append_history(options.spec, LoadIdentity::of(cluster_, request_).source, now);
     Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
     is_failure_temporary_ = !run && !is_first;
     if (!run) return run.error();
@@ -375,7 +388,7 @@ std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const 
     return cut_over_report(counts_of(target, run));
   }
   if (request.again || target.open_job() != nullptr) return std::nullopt;
-  std::optional<Report> report = report_if_finished(target, request);
+  std::optional<Report> report = report_if_finished(cluster, target, request);
   if (!report) return std::nullopt;
   return std::move(*report);
 }
@@ -417,7 +430,8 @@ Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSo
 Result<LoadPlan> preview_follow_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
                                      const RedisSource& source, const Contents& contents, Report& report) {
   const bool is_new = target.open_job() == nullptr;
-  if (const auto finished = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
+  if (const auto finished =
+          is_new && !request.again ? report_if_finished(cluster, target, request) : std::nullopt)
     return finished->failure.empty() ? Result<LoadPlan>(LoadPlan()) : Error{finished->failure};
   if (LoadRun::resumable(target, request.name()) == nullptr) {
     const LoadRun::Options options = options_to_follow(request, source);

@@ -172,17 +172,20 @@ class ImportDrill {
     transfer::Request finish;
     finish.verb = transfer::Verb::kImport;
     finish.finish = true;
+    bool is_finished = false;
     for (int attempt = 0; attempt < 3 && site_.going(); ++attempt) {
       if (!importer_.is_running()) importer_.start(request_);
       if (attempt > 0 || rng_.one_in(2))
         importer_.run_until(
             [this] { return master_.has_replica_online() && importer_.state().starts_with("in step"); },
             std::chrono::seconds(30));
-      if (finisher_.run(finish)) break;
+      // An attempt that has failed may have ended the job all the same.
+      is_finished = finisher_.run(finish) ||
+                    (attempt > 0 && finisher_.error().find("finished already") != std::string::npos);
+      if (is_finished) break;
       site_.run_for_ms(1000, 2000);  // what the importer shows may be a second old
     }
-    if (!finisher_.has_succeeded())
-      return site_.fail("the cut-over fails without a fault: " + finisher_.error());
+    if (!is_finished) return site_.fail("the cut-over fails without a fault: " + finisher_.error());
     if (!importer_.wait()) site_.fail("the importer fails at the cut-over: " + importer_.error());
   }
 

@@ -84,7 +84,8 @@ spec:
               {{ include "ringhold.awaitShards" . }}
               # A Job that could not record its success must not begin.
               record begun
-              ringhold "$@"
+              # An earlier pod may have completed the restore, and clients may have deleted some of its keys since.
+              { ringhold "$@" 2>&1 >&3 | tee "$TMPDIR/log" >&2; } 3>&1 || grep -q 'The cluster now lacks' "$TMPDIR/log"
               record restored
             - bash
             {{- include "ringhold.args" (concat (list "restore" $values.from) $users) | indent 12 }}
