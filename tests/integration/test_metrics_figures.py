@@ -153,7 +153,7 @@ def bytes_are_counted(place):
 def keys_and_memory():
     with standalone() as node, node.redis() as client:
         start = scrape(node)
-        assert (start.value("ringhold_keys"), start.value("ringhold_store_max_bytes")) == (0, 0)
+        assert (start.value("ringhold_keys"), start.value("ringhold_store_max_bytes")) == (0, client.info("memory")["maxmemory"])
         assert start.value("ringhold_slots_owned") == 16384, start.value("ringhold_slots_owned")
         client.mset({f"k{number}": "x" * 1000 for number in range(1000)})
         for number in range(10):
