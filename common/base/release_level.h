@@ -42,7 +42,10 @@
 //  16  the parts of a transaction across shards name the time at which they run; a LOCK's answer says when
 //      watched keys expire; the series of a command, and the statuses kLateEndsSeries and kSeriesEnded
 //      a command says that it is the first attempt with its stamp; a WATCH in the log lasts longer
-//  17  a transaction that reaches a limit is rolled back; topologies with the cluster's settings
+//  17  a transaction or script that reaches a limit is rolled back; LMOVE refuses an element that its reply cannot hold
+//      the cluster's settings: topologies of format 7, edits of settings, and a note on them in Raft's pings
+//      a blocking write names the time by which it must arrive
+//      an export names itself when it closes a shard; LOAD DIGEST also reports memory
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -124,9 +127,7 @@ inline constexpr ReleaseLevel kLevelOfWholeResults = 17;
 inline constexpr ReleaseLevel kLevelOfFinalAnswers = 17;
 // Settings such as the eviction policy belong to the cluster.
 inline constexpr ReleaseLevel kLevelOfClusterSettings = 17;
-// The name of a deleted user stays shut out, and restored users are in force before restored keys.
-inline constexpr ReleaseLevel kLevelOfClosedDoors = 17;
-// An export closes a shard only when no element is on its way back to its key.
+// A closed shard tells an export from a load, and LOAD DIGEST also reports the memory of the keys.
 inline constexpr ReleaseLevel kLevelOfCompleteExports = 17;
 
 inline constexpr ReleaseLevel kOwnLevel = 17;
