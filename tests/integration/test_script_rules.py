@@ -1,5 +1,5 @@
 """A script or a transaction acts as in Redis: time stands still in it, waiting clients are served right after it, and its messages keep
-their place and report their subscribers. tests/unit/sim/script_rules_test.cpp has the cases that need late shards or wrong clocks."""
+their place and report their subscribers. tests/sim/cases/script_rules_test.cpp has the cases that need late shards or wrong clocks."""
 
 import contextlib
 

@@ -15,10 +15,10 @@ target_compile_options(unit_main PRIVATE -Og)
 
 add_custom_target(unit_tests)
 
-# ringhold_unit_test(NAME LINKS target...) builds the files *_test.cpp in tests/unit/NAME and its subfolders.
+# ringhold_unit_test(NAME LINKS target...) builds the files *_test.cpp in the caller's folder and its subfolders.
 function(ringhold_unit_test name)
   cmake_parse_arguments(ARG "" "" "LINKS" ${ARGN})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_test.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*_test.cpp)
   add_executable(unit-${name} ${sources})
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
   ringhold_fast_build(test unit-${name})
@@ -31,3 +31,4 @@ file(GLOB layers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/tests.cmake)
 foreach(layer ${layers})
   include(${layer})
 endforeach()
+include(${PROJECT_SOURCE_DIR}/tests/sim/cases/tests.cmake)

@@ -1,7 +1,7 @@
 // Commands on keys of two shards: with clocks that differ, and with replies that come one by one.
 #include <doctest/doctest.h>
 
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,7 +1,7 @@
 // Commands over several shards while slots move: each takes effect once, and in its place.
 #include <doctest/doctest.h>
 
-#include "tests/unit/sim/moving_fixture.h"
+#include "tests/sim/cases/moving_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/resp/reply_parser.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

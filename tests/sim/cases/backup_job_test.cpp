@@ -12,8 +12,8 @@
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/store/types/string/strings.h"
+#include "tests/sim/cases/world_fixture.h"
 #include "tests/sim/world/sim_world.h"
-#include "tests/unit/sim/world_fixture.h"
 
 using namespace ringhold;
 using namespace ringhold::sim;

@@ -7,8 +7,8 @@
 
 #include "cluster/raft/core.h"
 #include "dataserver/replica/slot_moves.h"
+#include "tests/sim/cases/moving_fixture.h"
 #include "tests/unit/shrunk_limit.h"
-#include "tests/unit/sim/moving_fixture.h"
 
 namespace ringhold::sim {
 namespace {

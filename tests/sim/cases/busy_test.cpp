@@ -1,8 +1,8 @@
 // Servers that compute for seconds, and servers that only seem to.
 #include <algorithm>
 
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/sim/scenario/long_commands.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "tests/sim/cases/world_fixture.h"
 #include "tests/sim/world/sim_world.h"
-#include "tests/unit/sim/world_fixture.h"
 
 namespace ringhold::sim {
 

@@ -5,8 +5,8 @@
 
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/unit/shrunk_limit.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

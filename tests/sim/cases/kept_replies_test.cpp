@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/sim/world/memory_caps.h"
 #include "tests/unit/shrunk_limit.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,6 +1,6 @@
 // Requests that a busy shard returns as too late.
 #include "dataserver/session/ended_series.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 

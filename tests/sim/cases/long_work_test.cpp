@@ -3,8 +3,8 @@
 
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/transactions/home_limits.h"
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/unit/shrunk_limit.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <optional>
 
+#include "tests/sim/cases/moving_fixture.h"
 #include "tests/unit/shrunk_limit.h"
-#include "tests/unit/sim/moving_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 

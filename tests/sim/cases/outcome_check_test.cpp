@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/base/slot.h"
-#include "tests/unit/sim/cluster_fixture.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,5 +1,5 @@
 // All processes stand still for seconds, as on a paused virtual machine.
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,7 +1,7 @@
 // One client that sends whole pipelines to a scripted shard.
 #pragma once
 
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 

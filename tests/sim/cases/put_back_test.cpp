@@ -1,7 +1,7 @@
 // An element that was on its way to a client that has gone returns to its key.
 #include "cluster/upstream/abandoned_waits.h"
-#include "tests/unit/sim/cluster_fixture.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -8,12 +8,12 @@
 #include <set>
 #include <string>
 
+#include "tests/sim/cases/disk_fixture.h"
 #include "tests/sim/raft/proposal.h"
 #include "tests/sim/raft/raft_plan.h"
 #include "tests/sim/raft/run_raft.h"
 #include "tests/sim/raft/state_hash.h"
 #include "tests/sim/raft/store_machine.h"
-#include "tests/unit/sim/disk_fixture.h"
 
 namespace ringhold::sim {
 namespace {

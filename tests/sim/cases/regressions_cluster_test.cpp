@@ -8,7 +8,7 @@
 
 #include "cluster/peer/messages.h"
 #include "common/base/limits.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

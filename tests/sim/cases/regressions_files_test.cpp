@@ -6,7 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/text_file.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

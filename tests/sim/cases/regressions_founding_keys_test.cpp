@@ -7,7 +7,7 @@
 
 #include "dataserver/replica/slot_moves.h"
 #include "dataserver/store/store.h"
-#include "tests/unit/sim/founding_fixture.h"
+#include "tests/sim/cases/founding_fixture.h"
 
 namespace ringhold::sim {
 namespace {

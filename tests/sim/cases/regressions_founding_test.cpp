@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/unit/sim/founding_fixture.h"
+#include "tests/sim/cases/founding_fixture.h"
 
 namespace ringhold::sim {
 namespace {

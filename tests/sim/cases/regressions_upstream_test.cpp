@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/base/limits.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/base/limits.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

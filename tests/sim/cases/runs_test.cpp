@@ -1,5 +1,5 @@
 // Commands of one client that travel as one request, and what becomes of them when that goes wrong.
-#include "tests/unit/sim/pipeline_fixture.h"
+#include "tests/sim/cases/pipeline_fixture.h"
 
 namespace ringhold::sim {
 

@@ -10,7 +10,7 @@
 #include "dataserver/store/types/packed.h"
 #include "dataserver/store/types/set/sets.h"
 #include "dataserver/store/types/string/strings.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "cluster/upstream/lagging_shards.h"
 #include "dataserver/session/link_load.h"
-#include "tests/unit/sim/cluster_fixture.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "cluster/raft/core.h"
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/sim/scenario/script_drill.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

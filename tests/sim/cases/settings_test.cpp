@@ -1,5 +1,5 @@
 // The values of CONFIG SET hold through failovers, snapshots, restarts and upgrades.
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,5 +1,5 @@
 // A client that waits in XREAD is served before the next command, as in Redis.
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 

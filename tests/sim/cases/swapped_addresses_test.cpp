@@ -1,5 +1,5 @@
 // Two servers restart with each other's IP addresses, and their names follow later.
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

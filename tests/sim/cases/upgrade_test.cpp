@@ -9,7 +9,7 @@
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/shard/durable_shard.h"
-#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/sim/cases/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {

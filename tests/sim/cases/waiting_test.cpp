@@ -1,8 +1,8 @@
 // Clients that wait for an element while connections break and keys expire.
 #include <doctest/doctest.h>
 
-#include "tests/unit/sim/moving_fixture.h"
-#include "tests/unit/sim/upstream_fixture.h"
+#include "tests/sim/cases/moving_fixture.h"
+#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -1,6 +1,6 @@
 // What a pipeline sends at once although its commands depend on each other, and what it holds back.
 #include "cluster/upstream/limits.h"
-#include "tests/unit/sim/pipeline_fixture.h"
+#include "tests/sim/cases/pipeline_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
+#include "tests/sim/cases/world_fixture.h"
 #include "tests/sim/world/sim_world.h"
-#include "tests/unit/sim/world_fixture.h"
 
 namespace ringhold::sim {
 namespace {

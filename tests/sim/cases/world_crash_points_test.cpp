@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tests/unit/sim/disk_fixture.h"
+#include "tests/sim/cases/disk_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "tests/unit/sim/disk_fixture.h"
+#include "tests/sim/cases/disk_fixture.h"
 
 using namespace ringhold;
 using namespace ringhold::sim;

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "common/base/work_count.h"
-#include "tests/unit/sim/world_fixture.h"
+#include "tests/sim/cases/world_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "common/base/limits.h"
-#include "tests/unit/sim/world_fixture.h"
+#include "tests/sim/cases/world_fixture.h"
 
 namespace ringhold::sim {
 namespace {

@@ -3,9 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "dataserver/commands/memory_bound.h"
+#include "tests/sim/cases/cluster_fixture.h"
 #include "tests/sim/everything/knobs.h"
 #include "tests/unit/effects/table_walk.h"
-#include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::table_walk {
 namespace {

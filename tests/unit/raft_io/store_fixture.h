@@ -12,8 +12,8 @@
 #include "cluster/raft_io/file_names.h"
 #include "cluster/raft_io/log_store.h"
 #include "common/base/log.h"
+#include "tests/sim/cases/disk_fixture.h"
 #include "tests/unit/raft_io/ids.h"
-#include "tests/unit/sim/disk_fixture.h"
 
 namespace ringhold::raft_io {
 
