@@ -52,6 +52,8 @@
 // only once Replica::log_level() has reached that level, and sends it only to peers that support it:
 // PeerLink::peer_level() of a server, PeerConnection::level of a proxy, PongMessage::log_level of a whole
 // shard. A new field at the end of a message needs no level if older releases can ignore it.
+//
+// The names of the levels up to kOldestPeerLevel are in old_levels.h, because only old data needs them.
 #pragma once
 
 #include <cstdint>
@@ -61,66 +63,29 @@ namespace ringhold {
 using ReleaseLevel = std::uint8_t;
 
 inline constexpr ReleaseLevel kFirstLevel = 1;
-inline constexpr ReleaseLevel kLevelOfMoves = 2;
-inline constexpr ReleaseLevel kLevelOfDatabases = 3;
-inline constexpr ReleaseLevel kLevelOfScripts = 4;
-inline constexpr ReleaseLevel kLevelOfWaiting = 5;
-inline constexpr ReleaseLevel kLevelOfStreams = 5;
-inline constexpr ReleaseLevel kLevelOfGeo = 6;
-inline constexpr ReleaseLevel kLevelOfDumps = 6;
-inline constexpr ReleaseLevel kLevelOfFunctions = 6;
-inline constexpr ReleaseLevel kLevelOfOneOrder = 7;
 inline constexpr ReleaseLevel kLevelOfValueEdits = 7;
-inline constexpr ReleaseLevel kLevelOfMovedTimes = 7;
-inline constexpr ReleaseLevel kLevelOfDigests = 7;
-inline constexpr ReleaseLevel kLevelOfSharedStamps = 7;
-inline constexpr ReleaseLevel kLevelOfBounds = 7;
-inline constexpr ReleaseLevel kLevelOfLoads = 8;
 inline constexpr ReleaseLevel kLevelOfArchives = 8;
-inline constexpr ReleaseLevel kLevelOfAllDumps = 8;
 inline constexpr ReleaseLevel kLevelOfRevisions = 9;
 inline constexpr ReleaseLevel kLevelOfRuns = 9;
 inline constexpr ReleaseLevel kLevelOfUsers = 10;
-inline constexpr ReleaseLevel kLevelOfFieldDeadlines = 10;
-inline constexpr ReleaseLevel kLevelOfRedis74 = 10;
 inline constexpr ReleaseLevel kLevelOfTenants = 10;
 inline constexpr ReleaseLevel kLevelOfKeptReads = 11;
-inline constexpr ReleaseLevel kLevelOfRepliesAhead = 11;
 inline constexpr ReleaseLevel kLevelOfReplyBounds = 12;
-inline constexpr ReleaseLevel kLevelOfFailedSteps = 12;
-inline constexpr ReleaseLevel kLevelOfSortTags = 12;
 inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
 inline constexpr ReleaseLevel kLevelOfStaying = 12;
-inline constexpr ReleaseLevel kLevelOfSeveralJobs = 12;
-inline constexpr ReleaseLevel kLevelOfLeftOutUsers = 12;
 inline constexpr ReleaseLevel kLevelOfEvents = 13;
-inline constexpr ReleaseLevel kLevelOfLocks = 13;
-inline constexpr ReleaseLevel kLevelOfJson = 14;
-inline constexpr ReleaseLevel kLevelOfRedis88 = 14;
-inline constexpr ReleaseLevel kLevelOfOrderedStamps = 15;
 inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
 inline constexpr ReleaseLevel kLevelOfGroups = 15;
 inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
 inline constexpr ReleaseLevel kLevelOfLinkRenewal = 15;
 inline constexpr ReleaseLevel kLevelOfBalance = 15;
 inline constexpr ReleaseLevel kLevelOfLeaderZones = 15;
-inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
-inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
-inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
 inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
-inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
-inline constexpr ReleaseLevel kLevelOfKeyspaceCheck = 15;
 // A cache accepts the stamp of a blocking command, and repeats its reply.
 inline constexpr ReleaseLevel kLevelOfKeptTakes = 16;
 inline constexpr ReleaseLevel kLevelOfCommonTime = 16;
-inline constexpr ReleaseLevel kLevelOfIdleWrites = 16;
 // A late command ends its client's series, whose later commands are sent back with it.
 inline constexpr ReleaseLevel kLevelOfSeries = 16;
-// COPY refuses another database with a new error text. A script can store that text, so older logs must replay
-// with the older text.
-inline constexpr ReleaseLevel kLevelOfCopyRefusal = 16;
-// Slots that have arrived completely are kept until their hand-over is settled.
-inline constexpr ReleaseLevel kLevelOfKeptArrivals = 16;
 // A transaction or script that reaches a limit of Ringhold's own is rolled back.
 inline constexpr ReleaseLevel kLevelOfWholeResults = 17;
 // No copy of a command takes effect after the command has been answered.
@@ -132,10 +97,11 @@ inline constexpr ReleaseLevel kLevelOfCompleteExports = 17;
 
 inline constexpr ReleaseLevel kOwnLevel = 17;
 
-// The level of release 0.1.0, the first one in packaging/releases.txt. Handshakes refuse older peers. Logs and
-// snapshots of every level are still read, and the log of a new shard begins at kFirstLevel.
-inline constexpr ReleaseLevel kOldestPeerLevel = 10;
+// The level of release 0.4.0. Handshakes refuse older peers. The log of a new shard begins at kFirstLevel, but
+// a leader raises every log to at least this level before it serves. Data of every level is still read.
+inline constexpr ReleaseLevel kOldestPeerLevel = 16;
 inline constexpr const char* kPeerIsTooOld =
-    "runs a version older than release 0.1.0, which this release cannot work with: upgrade it";
+    "runs a release before 0.4.0, which this release cannot work with: upgrade the cluster to 0.4.0 first, "
+    "or stop the whole cluster and start it with this release";
 
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/linear_search.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/command/error_text.h"
 
 namespace ringhold {

@@ -1,6 +1,7 @@
 // The rows of the commands on keys of any type. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/effects.h"
 #include "common/command/row_parts.h"
 

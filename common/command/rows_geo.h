@@ -1,6 +1,7 @@
 // The rows of the geo commands. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/geo_options.h"
 #include "common/command/row_parts.h"
 

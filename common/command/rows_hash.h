@@ -1,6 +1,7 @@
 // The rows of the hash commands. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/field_options.h"
 #include "common/command/row_parts.h"
 #include "common/command/scan_options.h"

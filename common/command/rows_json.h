@@ -2,6 +2,7 @@
 // version of Redis's JSON module.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/json_options.h"
 #include "common/command/row_parts.h"
 

@@ -10,6 +10,7 @@
 // kind: "s" of SSUBSCRIBE and SPUBLISH, "p" a pattern, "c" any other.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {

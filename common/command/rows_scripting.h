@@ -9,6 +9,7 @@
 //   SCRIPT_WRITES key reply writes      (see dataserver/commands/command_writes.h)
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {

@@ -4,6 +4,7 @@
 // of them, with the same arguments.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 #include "common/command/stream_options.h"
 

@@ -1,6 +1,7 @@
 // The rows of the string commands. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 #include "common/command/string_options.h"
 

@@ -15,6 +15,7 @@
 //   TRANSACT_STEP kind shard body
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {

@@ -5,6 +5,7 @@
 // dataserver/archive and dataserver/load.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {

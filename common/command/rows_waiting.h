@@ -9,6 +9,7 @@
 // A client whose keys are in several slots sends OFFER and TAKE_TURN itself: offers.h.
 #pragma once
 
+#include "common/base/old_levels.h"
 #include "common/command/pop_options.h"
 #include "common/command/row_parts.h"
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "common/command/wait_time.h"

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 
 namespace ringhold {

@@ -1,5 +1,6 @@
 #include "common/command/zset_options.h"
 
+#include "common/base/old_levels.h"
 #include "common/command/error_text.h"
 
 namespace ringhold {

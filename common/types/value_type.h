@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/base/old_levels.h"
 #include "common/base/release_level.h"
 
 namespace ringhold {

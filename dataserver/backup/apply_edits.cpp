@@ -8,6 +8,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"

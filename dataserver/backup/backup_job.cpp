@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/base/old_levels.h"
 #include "common/reactor/disk_share.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 
+#include "common/base/old_levels.h"
 #include "common/json/canonical.h"
 #include "common/wire/codec.h"
 #include "dataserver/backup/field_items.h"

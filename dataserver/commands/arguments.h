@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/old_levels.h"
 #include "common/command/error_text.h"
 #include "common/command/field_options.h"
 #include "common/command/string_options.h"

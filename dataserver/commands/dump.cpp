@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_document.h"

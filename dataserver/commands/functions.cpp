@@ -10,6 +10,7 @@
 
 #include "common/base/glob.h"
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "common/command/script_names.h"

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "common/command/lookup_error.h"

@@ -1,4 +1,5 @@
 // Commands on keys of any type.
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"

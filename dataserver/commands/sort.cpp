@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"

@@ -6,6 +6,7 @@
 #include <map>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"

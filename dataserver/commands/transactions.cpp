@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/bug.h"
+#include "common/base/old_levels.h"
 #include "common/command/command_table.h"
 #include "common/command/envelopes.h"
 #include "common/resp/memory_errors.h"

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cluster/raft_io/disk_room.h"
+#include "common/base/limits.h"
 #include "common/command/envelopes.h"
 #include "dataserver/commands/memory_bound.h"
 
@@ -25,12 +26,9 @@ bool may_add_to_disk(const Call& call) {
 
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
-  if (needs_level_above(facts.level, call)) {
-    const std::string what = runs_scripts(row)         ? "scripts"
-                             : row.level > facts.level ? fmt::format("'{}'", row.name)
-                             : call.database.is_whole() && facts.level < kLevelOfDatabases
-                                 ? "numbered databases"
-                                 : "these commands or options";
+  if (needs_level_above(facts.level, row, call.args)) {
+    const std::string what =
+        row.level > facts.level ? fmt::format("'{}'", row.name) : "these commands or options";
     return fmt::format("ERR not all replicas of this shard know {} yet: upgrade the others first", what);
   }
   if (!facts.has_directory && !row.is_read_only()) return std::string(kNoDirectory);
@@ -41,7 +39,6 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
     if (const std::string_view why = why_disk_refuses(facts.disk, may_add_to_disk(call)); !why.empty())
       return std::string(why);
   }
-  if (has_too_many_words(call, facts.level)) return std::string(kTooManyWords);
   // The extra megabyte is for the key and the options of the largest value.
   const std::size_t bytes_max =
       row.id == CommandId::kLoadStep ? durable_step_bytes_max() : limits::replica_command_bytes_max;

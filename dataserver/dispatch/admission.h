@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "cluster/raft/types.h"
-#include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/command/lookup_error.h"
 #include "common/resp/error_kinds.h"
@@ -19,9 +18,6 @@ namespace ringhold {
 
 inline constexpr std::string_view kNoStamps =
     "ERR this shard is not durable, so it cannot deduplicate commands: send the command without a stamp";
-
-inline constexpr std::string_view kTooManyWords =
-    "ERR not all replicas of this shard accept so many words yet: upgrade the others first";
 
 inline constexpr std::string_view kNoDirectory =
     "MISCONF the data directory of this shard's only replica was deleted, so it takes no writes; see its log";
@@ -66,14 +62,6 @@ struct AdmissionFacts {
   // How much free disk space a majority of the replicas has.
   raft::DiskRoom disk = raft::DiskRoom::kEnough;
 };
-
-// Returns true if the command has more arguments than a replica of `level` can decode from the log.
-inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
-  // When a blocking command is logged, this many words are put in front of it.
-  constexpr std::size_t kWordsOfWakeup = 2;
-  return level < kLevelOfBounds &&
-         call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::arguments_max;
-}
 
 // Returns the error for a log entry that does not fit on the disks, or an empty string if the entry fits.
 inline std::string_view why_disk_refuses(raft::DiskRoom room, bool may_add_data) {

@@ -106,12 +106,6 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
     verdict.error = fmt::format(
         "UNCERTAIN the command was sent again and refused ({}); whether it took effect is unknown",
         verdict.error);
-  // A log of an older level does not mark the stamps of clients, so check their limit here. This check cannot
-  // count the replies of commands that are still in flight.
-  if (facts.level < kLevelOfSessionKinds && verdict.action == Action::kLog && has_client_stamp(call)) {
-    const std::string_view why = why_stamp_is_refused(state.records(), *call.stamp, shard_.log_time());
-    if (!why.empty()) return {Action::kRefuse, std::string(why)};
-  }
   const bool adds_functions = row.id == CommandId::kFunctionLoad || row.id == CommandId::kFunctionRestore;
   if (adds_functions && verdict.action == Action::kLog && !is_repeated()) {
     // Check the code with Lua here. Earlier entries may still add libraries, so a duplicate name is refused
@@ -136,20 +130,17 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       call.sender,
       call.slot,
       /*is_followed=*/true,
-      runs_scripts(row) || is_chained ||
-          (may_stop_halfway(row, call.args) && shard_.log_level() >= kLevelOfScripts),
+      runs_scripts(row) || is_chained || may_stop_halfway(row, call.args),
       estimate_growth(call),
       call.noloop_client};
-  if (has_client_stamp(call) && shard_.log_level() >= kLevelOfSessionKinds) {
+  if (has_client_stamp(call)) {
     command.command.session_kind = SessionKind::kClient;
     if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;
   }
-  // Several commands may carry the same stamp. Log that fact only if it matters for this command and all
-  // replicas support it.
+  // Several commands may carry the same stamp. Log that fact only if it matters for this command.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
     const bool is_off = sharing == StampSharing::kSame && broken("parts-share-record");
-    if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))
-      sharing = StampSharing::kNone;
+    if (is_off || !is_recorded_by_slot(row, call.database)) sharing = StampSharing::kNone;
   }
   shard_.submit(command, &call, client, tag);
 }

@@ -75,8 +75,6 @@ class Dispatcher {
     if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
     // A blocking read may enter the log later, when an element arrives for it. See may_run_now().
     const bool is_judged_later = call.row->has(kBlocking) && call.row->is_read_only();
-    if (is_judged_later && has_too_many_words(call, shard_.state().level()))
-      return {Action::kRefuse, std::string(kTooManyWords)};
     facts.needs_log = !is_judged_later && shard_.needs_log(call);
     return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
   }

@@ -135,8 +135,8 @@ using LoadJobs = std::vector<LoadJob>;
 SlotSet units_wanted_elsewhere(const Topology& topology);
 // Returns null if there is no job with that name.
 const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name);
-// Returns the job to report to tools of releases before kLevelOfSeveralJobs, which know only one job. This is
-// the oldest unfinished job, or else the last job. Returns null if there are no jobs.
+// Returns the one job that tools of release 0.1.0 were shown, and whose token their BEGINs in old logs name. This is the
+// oldest unfinished job, or else the last job. Returns null if there are no jobs.
 const LoadJob* job_for_old_loaders(const LoadJobs& jobs);
 
 void write_job(WireWriter& out, const LoadJob& job);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/backup/value_items.h"

@@ -9,10 +9,9 @@
 //              u8 5 phase    | u8 LoadPhase
 //              u8 6 complete
 //              u8 7 answer   | v number of the request | bytes refusal
-//              u8 8 fail     | bytes why                         only in a log, from kLevelOfFailedSteps on
-//              u8 9 users    | u8 LeftOutUsers                   from kLevelOfLeftOutUsers on
+//              u8 8 fail     | bytes why                         only in a log
+//              u8 9 users    | u8 LeftOutUsers
 //              u8 10 mark    | u8 kind | u64 id | v entry | u32 number | v databases
-//                                                                from kLevelOfKeptDeletions on
 //   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
 //   items      v count | bytes ...                               as in backups (backup_records.h)
 #pragma once

@@ -83,8 +83,7 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   LoadJob* job = job_replaced_by(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
-  // A tool of an earlier release has seen only the job that job_for_old_loaders() returns, so accept that
-  // job's token, too.
+  // A BEGIN in an old log may name the token of the job that job_for_old_loaders() returns.
   const bool is_expected = begin->expected_token == token_of_job(job) ||
                            begin->expected_token == token_of_job(job_for_old_loaders(jobs_));
   if (!is_expected || (is_same_run && !job->is_open())) return displaced();

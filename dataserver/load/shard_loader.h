@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cluster/topology/topology.h"
+#include "common/base/old_levels.h"
 #include "common/command/command_table.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/load/deletion_witness.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/scatter_traits.h"
 #include "common/resp/error_kinds.h"

@@ -201,7 +201,7 @@ void Joiner::on_election() {
               replica()->leadership().term);
   }
   if (on_leadership_transferred_ && !replica()->leads()) std::exchange(on_leadership_transferred_, nullptr)();
-  if (first_topology_ && replica()->leads()) write_first_topology();
+  if (first_topology_ && replica()->leads_with_all()) write_first_topology();
 }
 
 // --- members ---

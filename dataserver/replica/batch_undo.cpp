@@ -26,10 +26,7 @@ bool is_cheap_to_read_slowly(const Entry& entry) {
 
 void BatchUndo::begin(UnixMs log_time) {
   end();
-  // Below this level a batch cannot be rolled back, because LaggingWatches has state that a rollback could
-  // not restore.
-  has_saved_everything_ = state_.level() >= kLevelOfBounds;
-  if (!has_saved_everything_) return;
+  has_saved_everything_ = true;
   log_time_ = log_time;
   functions_version_ = state_.functions().version();
   state_.records().set_savepoint();

@@ -33,9 +33,8 @@ ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::str
   return encoded_arguments(args);
 }
 
-void BatchWriter::begin(const BatchHead& head, ReleaseLevel level) {
+void BatchWriter::begin(const BatchHead& head) {
   INVARIANT(empty());
-  level_ = level;
   next_stamp_ = {};
   head_.clear();
   WireWriter writer(head_);
@@ -55,10 +54,10 @@ void BatchWriter::add(const BatchCommand& command) {
   head_.clear();
   WireWriter writer(head_);
   const bool stamped = command.stamp.session != 0;
-  const bool is_next = stamped && level_ >= kLevelOfRuns && command.stamp == next_stamp_;
+  const bool is_next = stamped && command.stamp == next_stamp_;
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
   const bool in_database = command.database.is_whole() && !broken("database-lost-in-log");
-  const unsigned kind = level_ >= kLevelOfSessionKinds ? static_cast<unsigned>(command.session_kind) : 0U;
+  const auto kind = static_cast<unsigned>(command.session_kind);
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |
                                       (is_next ? kNextStamp : 0U) | kind << kSessionKindShift));

@@ -2,7 +2,7 @@
 //
 //   commands   u8 1 | varint wall clock, ms | u64 seed | u64 origin | u8 flags (1: there is a topology)
 //              | varint value_bytes_max | varint reply_bytes_max, if 2 is added to the flags
-//              (kLevelOfReplyBounds) | command ... to the end
+//              | command ... to the end
 //   topology   u8 2 | varint generation, varint epoch of the one that it follows | an encoded topology
 //   part       u8 3 | bytes      a payload that is larger than an entry may be comes in parts, one behind the
 //   last part  u8 4 | bytes      other and with nothing between them; of another term, they are forgotten
@@ -16,11 +16,11 @@
 //              | bytes: entries | bytes: a part (bodies of backup_records.h; empty: none)
 //              | if there are any: varint count, u8 database and bytes ...: likewise, of whole databases
 //              | if there are any: bytes: functions
-//              | bytes: edits (apply_edits.h), from kLevelOfValueEdits on
+//              | bytes: edits (apply_edits.h), which old logs lack
 //     end      u8 3 | varint log time there | bytes: replies to writes that may be sent again
-//              | the last keys, as in that step | from kLevelOfArchives on, behind all of their fields:
+//              | the last keys, as in that step | unless the log is old, behind all of their fields:
 //              varint archive time there
-//              From kLevelOfRepliesAhead on, behind the archive time (0 in a step of keys):
+//              Optionally, behind the archive time (0 in a step of keys):
 //              u8 1: the functions are those of an earlier step | varint count, bytes ...: arrival payloads
 //              with keys that come before this step's
 //              | in a step of keys: varint log time there, bytes: replies
@@ -32,11 +32,10 @@
 //   slots      varint 2048 | a bit for each slot; or varint 2050 | ... and for each whole database
 //
 //   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database, + 32 times its SessionKind
-//              (kLevelOfSessionKinds) | stamp | u8 database | varint length | arguments (encode_arguments)
+//              | stamp | u8 database | varint length | arguments (encode_arguments)
 //   stamp      u64 session | varint sequence | varint acknowledged below | varint deadline, ms of log time
 //              | u8 StampSharing, if 128 is added to the command's first byte.
 //              If 16 is added, it is left out: it is the batch's last stamp with the next sequence
-//              (kLevelOfRuns)
 //
 // Commands of one entry take effect together, in order, at one log time.
 #pragma once
@@ -68,9 +67,9 @@ enum class PayloadKind : std::uint8_t {
   kPart = 3,
   kLastPart = 4,
   kLevel = 5,
-  kFence = 6,       // from kLevelOfMoves on
-  kArrival = 7,     // likewise
-  kArchiveAck = 8,  // from kLevelOfArchives on
+  kFence = 6,
+  kArrival = 7,
+  kArchiveAck = 8,
 };
 
 struct BatchHead {
@@ -90,7 +89,6 @@ enum class SessionKind : std::uint8_t {
   kWakeup = 2,  // a proxy or a data server, for one client's commands that wait
 };
 inline constexpr std::size_t kSessionKinds = 3;
-inline constexpr ReleaseLevel kLevelOfSessionKinds = kLevelOfRepliesAhead;
 
 struct BatchCommand {
   RespVersion resp = RespVersion::k2;
@@ -113,8 +111,8 @@ ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::str
 // Makes the payload of one entry.
 class BatchWriter {
  public:
-  // `head` is written first; commands follow, as a log of that level may have them.
-  void begin(const BatchHead& head, ReleaseLevel level = kFirstLevel);
+  // `head` is written first; commands follow.
+  void begin(const BatchHead& head);
   void add(const BatchCommand& command);
   // Replaces the time in the head. Precondition: not empty.
   void set_time(UnixMs wall_ms);
@@ -129,7 +127,6 @@ class BatchWriter {
   std::string payload_;
   ByteBuffer head_;  // the head of the command that is being added
   std::size_t commands_ = 0;
-  ReleaseLevel level_ = kFirstLevel;
   Stamp next_stamp_;  // which can be left out
 };
 
@@ -177,9 +174,9 @@ struct Arrival {
   std::string_view entries;
   std::string_view part;
   std::string_view edits;
-  // From kLevelOfRepliesAhead on: payloads of kKeys, of which only the keys count. They come before these.
+  // Payloads of kKeys, of which only the keys count. They come before these.
   std::vector<std::string_view> earlier;
-  // Of kEnd; from kLevelOfRepliesAhead on also of kKeys, and then they count from kEnd on. Empty: none.
+  // Of kEnd, or of kKeys, and then they count from kEnd on. Empty: none.
   std::string_view replies;          // as ReplyRecords writes them
   std::string_view functions;        // as FunctionLibraries writes them
   bool has_functions_ahead = false;  // of kEnd: the functions are those that came last

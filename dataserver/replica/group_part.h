@@ -1,6 +1,6 @@
 // Transactions across shards that share their locks form a group. The work that one transaction has for one
 // shard is called a part. A group part combines the parts of a group for one shard. The parts share one lock
-// and one UNLOCK, and are executed in order. Group parts exist from kLevelOfGroups on.
+// and one UNLOCK, and are executed in order.
 //
 //   group part  u64 0 | u8 0, where a part has its RESP version | bytes part ... to the end
 //   replies     bytes: the reply of a part, or nothing if it is lost ... to the end

@@ -17,12 +17,6 @@ std::uint64_t hash_of_watched(std::string_view key, Database database) {
 
 }  // namespace
 
-// PING has no effect, and all releases accept it among a script's writes.
-void LaggingWatches::mark_as_counted(CommandWrites& writes) {
-  const std::string_view ping[] = {"ping"};
-  if (writes.bytes().empty()) writes.add(ping);
-}
-
 void LaggingWatches::forget_outdated_watches(const ChangedKeys::Moment& now, raft::Term term) {
   if (now.era != era_ || term != term_) {
     *this = {};

@@ -12,7 +12,7 @@
 // without the fault replays unchanged. A WATCH from before the snapshot or from another term is never
 // corrected.
 //
-// A leader of this release counts every script, even in an old log, and records that with mark_as_counted().
+// Releases 0.1.0 to 0.4.0 count every script. In an old log they give it a PING as its write, so it is no candidate.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,6 @@
 
 #include "cluster/raft/types.h"
 #include "common/command/command_table.h"
-#include "dataserver/commands/command_writes.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/store/keyspace/changed_keys.h"
 
@@ -34,10 +33,6 @@ namespace ringhold {
 
 class LaggingWatches {
  public:
-  // Marks a script without a stamp as counted, so that replicas do not mistake it for an uncounted read-only
-  // script.
-  static void mark_as_counted(CommandWrites& writes);
-
   // Must be called before a write is executed at the moment `now`. If the write is an EXEC with lagging
   // numbers, they are replaced in `args` by views that are valid until the next call.
   void before(const CommandRow& row, const BatchCommand& command, std::vector<std::string_view>& args,

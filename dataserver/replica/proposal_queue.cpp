@@ -94,6 +94,14 @@ void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done)
   pump_at_turn_end();
 }
 
+void ProposalQueue::add_level(ReleaseLevel level, ProposalDone done) {
+  INVARIANT(leads());
+  add(encode_level_payload(level), /*is_barrier=*/true, std::move(done));
+  queued_.back().raises_level = true;
+  if (state_.log_level() < kOldestPeerLevel)
+    queued_.splice(queued_.begin(), queued_, std::prev(queued_.end()));
+}
+
 void ProposalQueue::add_empty_batch() {
   open_batch_ = &begin_batch(queued_.end());
 }
@@ -113,9 +121,8 @@ void ProposalQueue::write_batch_head(Proposal& batch) {
   head.clustered = !state_.topology_version().is_none();
   head.value_bytes_max = state_.shard().store().options().value_bytes_max;
   const std::size_t of_peers = state_.shard().peer_reply_bytes_max();
-  if (state_.log_level() >= kLevelOfReplyBounds)
-    head.reply_bytes_max = of_peers != 0 ? of_peers : state_.shard().store().memory_limits().reply_bytes_max;
-  batch.writer.begin(head, state_.log_level());
+  head.reply_bytes_max = of_peers != 0 ? of_peers : state_.shard().store().memory_limits().reply_bytes_max;
+  batch.writer.begin(head);
 }
 
 void ProposalQueue::close_open_batch() {
@@ -164,6 +171,8 @@ std::string_view ProposalQueue::why_front_waits() const {
   const Proposal& first = queued_.front();
   if (first.is_running) return kAwaitsScript;
   if (core()->transferring()) return "the leadership is being transferred";
+  if (state_.log_level() < kOldestPeerLevel && !first.raises_level)
+    return "the log's release level is being raised";
   if (!first.parts.empty()) return proposed_bytes_ < limits::kProposedBytesMax ? "" : kAwaitsMajority;
   // A batch waits for more commands only if nothing is queued behind it.
   const bool may_grow =
@@ -182,7 +191,7 @@ std::string_view ProposalQueue::why_front_waits() const {
 // so only the leader can decide which commands fit.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
-  if (state_.log_level() < kLevelOfScripts || broken("memory-checked-too-early")) return false;
+  if (broken("memory-checked-too-early")) return false;
   Store& store = state_.shard().store();
   std::uint64_t added =
       limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes()) + batch.growth.extra_bytes;
@@ -310,8 +319,7 @@ void ProposalQueue::run_ahead(Proposal& batch) {
       after_command(running, position, reply);
     };
     *in_log = state_.run_ahead(running, term);
-    if (running.has_insertions())
-      queued_.front().payload = raft::make_payload(running.payload(state_.log_level()));
+    if (running.has_insertions()) queued_.front().payload = raft::make_payload(running.payload());
     driver_.count_work_ahead(world_.clock.tick() - began - state_.unlogged_time_ahead());
   };
   const auto ran = guard_.wrap([this, in_log] { on_ran_ahead(std::move(*in_log)); });

@@ -65,6 +65,10 @@ class ProposalQueue {
   // `is_barrier` is true, later commands follow the entry. Otherwise they may still join a batch that is
   // ahead of the entry.
   void add(std::string payload, bool is_barrier, ProposalDone done);
+  // Adds the entry that raises the log's level, as a barrier. While the log is below kOldestPeerLevel, this entry
+  // goes first and all other proposals wait for it, so nothing else is ever written at an older level.
+  // Precondition: leads().
+  void add_level(ReleaseLevel level, ProposalDone done);
   // Adds a batch without commands, which advances the log time. Precondition: leads() and !has_batch().
   void add_empty_batch();
 
@@ -122,6 +126,7 @@ class ProposalQueue {
     std::size_t parts_proposed = 0;
     std::size_t parts_applied = 0;
     ProposalDone done;  // Null for a batch.
+    bool raises_level = false;
 
     // Collects the commands until the batch is encoded for the log ("sealed").
     BatchWriter writer;

@@ -146,7 +146,10 @@ void Replica::note_room() {
 
 void Replica::on_change() {
   if (!leads()) queue_.give_back_unproposed();
-  world_.scheduler.defer(guard_.wrap([this] { owner_.on_leadership(); }));
+  world_.scheduler.defer(guard_.wrap([this] {
+    raise_log_level();
+    owner_.on_leadership();
+  }));
 }
 
 void Replica::on_fault(const std::string& why) {
@@ -185,17 +188,18 @@ void Replica::rebuild_state() {
 }
 
 // Raises the log's level once all members support a higher one. Replicas that join meanwhile must support it,
-// too.
+// too. Absent members cannot hold the log below kOldestPeerLevel, because handshakes refuse any older release.
 void Replica::raise_log_level() {
-  if (!leads_with_all() || raising_to_ > log_level()) return;
-  const ReleaseLevel known = broken("level-of-leader") ? options_.driver.level : driver_.least_level();
+  if (!has_inherited_all() || raising_to_ > log_level()) return;
+  const ReleaseLevel known =
+      broken("level-of-leader") ? options_.driver.level : std::max(driver_.least_level(), kOldestPeerLevel);
   if (known <= log_level()) return;
   raising_to_ = known;
-  queue_.add(encode_level_payload(known), /*is_barrier=*/true, [this, known](bool is_applied) {
+  queue_.add_level(known, [this, known, was_serving = leads_with_all()](bool is_applied) {
     raising_to_ = kFirstLevel;
     if (!is_applied) return;
-    log::info("all replicas of this shard support level {}: replicas of older releases can no longer join",
-              known);
+    log::info("this shard's log has reached level {}: replicas of older releases can no longer join", known);
+    if (!was_serving) owner_.on_leadership();
     // Commands that have waited for this level must not be overtaken by new ones.
     owner_.on_replica_room();
   });

@@ -90,9 +90,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
 
   // --- who leads ---
   bool leads() const { return queue_.leads(); }
-  // Whether it leads, and its store contains every write acknowledged by earlier leaders. Only then is the
-  // number of keys right.
-  bool leads_with_all() const { return leads() && core()->leads_with_all(); }
+  // Whether it leads, its store contains every write acknowledged by earlier leaders, and its log has at least
+  // kOldestPeerLevel. Only then is the number of keys right, and only then may clients be served.
+  bool leads_with_all() const { return has_inherited_all() && log_level() >= kOldestPeerLevel; }
   // Whether its state contains every write that was acknowledged more than raft::kReadsBehindMax ago.
   // `fresh_now` was read from the clock after the request had arrived.
   bool is_current(MonoTime fresh_now) const;
@@ -126,8 +126,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   BackupState snapshot_figures() const { return state_.snapshot_figures(); }
 
   // --- the level of the log: common/base/release_level.h ---
-  // The level that all replicas of the shard support. Check it before writing anything that older releases do
-  // not know.
+  // The level that all replicas of the shard support. Check it before writing anything that needs more than
+  // kOldestPeerLevel.
   ReleaseLevel log_level() const { return state_.log_level(); }
   // The level that the log will have in a moment, if this replica leads: after a founding or an upgrade it is
   // higher.
@@ -218,6 +218,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void on_unknown(const std::string& why) override;
   void on_state_lost() override;
 
+  // Whether it leads, and has applied all entries of earlier leaders.
+  bool has_inherited_all() const { return leads() && core()->leads_with_all(); }
   void raise_log_level();
   void begin_saves();
   void rebuild_state();

@@ -7,6 +7,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/base/old_levels.h"
 #include "common/command/command_table.h"
 #include "common/command/envelopes.h"
 #include "common/command/json_options.h"
@@ -27,21 +28,18 @@ namespace ringhold {
 
 namespace {
 
-// The second one says the log's level, and is written only where that is not the first: older releases then
-// have no part in the shard.
+// Only old snapshots have the first format, which lacks the log's level.
 constexpr std::uint8_t kStateFormat = 1;
 constexpr std::uint8_t kStateFormatWithLevel = 2;
-// While slots come or go; of kLevelOfMoves.
+// While slots come or go.
 constexpr std::uint8_t kStateFormatWithMoves = 3;
-// While keys are watched; of kLevelOfDatabases.
+// While keys are watched.
 constexpr std::uint8_t kStateFormatWithWatches = 4;
-// Added to the format if there are functions, which stand at the end; of kLevelOfFunctions.
+// Added to the format if there are functions, which stand at the end.
 constexpr std::uint8_t kStateHasFunctions = 128;
-// Likewise, for what follows them: the archive time, a load's job and the claims of archives; of
-// kLevelOfLoads.
+// Likewise, for what follows them: the archive time, a load's job and the claims of archives.
 constexpr std::uint8_t kStateHasTransfers = 64;
-
-// Likewise, for the locks and outcomes that stand last; of kLevelOfLocks.
+// Likewise, for the locks and outcomes that stand last.
 constexpr std::uint8_t kStateHasLocks = 32;
 
 constexpr const char* kNonsense = "its state of the shard is invalid";
@@ -334,7 +332,7 @@ inline std::uint64_t ReplicatedStore::execute(const Execution& execution, std::u
   if (is_old_write) {
     lagging_watches_.before(row, command, args_, state_.changed_keys().moment(), joiner_.term);
     // The releases that wrote such logs executed a write whatever the size of its reply.
-    if (lead.writes == nullptr) context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
+    context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
   }
   const std::uint64_t live_before = store_.live_bytes();
   if (lead.is_refused) {
@@ -441,20 +439,18 @@ void ReplicatedStore::apply_topology(std::string_view payload) {
 std::string ReplicatedStore::encode_state(std::string_view about) const {
   ByteBuffer out;
   WireWriter writer(out);
-  const bool has_level = state_.level() != kFirstLevel;
   const bool has_watches = !state_.changed_keys().is_idle() && !broken("watch-forgotten-in-snapshot");
   const bool has_moves = !state_.moves().is_at_rest() || has_watches;
   const bool has_functions = !state_.functions().all().empty();
   const std::uint8_t format = has_watches ? kStateFormatWithWatches
                               : has_moves ? kStateFormatWithMoves
-                              : has_level ? kStateFormatWithLevel
-                                          : kStateFormat;
+                                          : kStateFormatWithLevel;
   const bool has_transfers = state_.has_transfers() || brought_time_ > log_time_;
   const bool has_locks = !state_.locks().empty() && !broken("lock-not-in-snapshot");
   writer.u8(static_cast<std::uint8_t>(format | (has_locks ? kStateHasLocks : 0U) |
                                       (has_functions ? kStateHasFunctions : 0U) |
                                       (has_transfers ? kStateHasTransfers : 0U)));
-  if (has_level) writer.u8(state_.level());
+  writer.u8(state_.level());
   writer.bytes(about);
   writer.bytes(topology_);
   writer.varint(joiner_.term.value);
@@ -537,8 +533,6 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
   options.path = path;
   options.walk_after_flush = true;
   options.is_settled = [this] { return ahead_ == nullptr && !is_busy(); };
-  // It may be sent to a replica of an earlier release, which cannot decompress it.
-  if (state_.level() < kLevelOfMoves) options.version = kBackupVersionUncompressed;
   options.log_time = [this] { return log_time_; };
   options.about = [this, about = std::move(about)] {
     BackupHeader header;

@@ -51,7 +51,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
   const std::uint64_t own_value_bytes_max = store_.options().value_bytes_max;
   store_.set_value_bytes_max(head.value_bytes_max);
   BatchWriter log;
-  log.begin(head, state_.level());
+  log.begin(head);
   // A few words of a script may write, publish or return megabytes: the rest then goes into the next batch.
   for (BatchCommand command; batch.next(command);) {
     run_one_ahead(head, command, log);
@@ -115,7 +115,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
     command.stamp.sharing = StampSharing::kNone;
     if (row.is_read_only()) return keep_read_ahead(head, command, args[keys.front()], log);
   }
-  if (row.id == CommandId::kLoadStep && state_.level() >= kLevelOfFailedSteps) {
+  if (row.id == CommandId::kLoadStep) {
     ahead_->touch(row, args, command.database);
     return run_step_ahead(head, command, log);
   }
@@ -184,8 +184,6 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   for_each_command(outcome_row, written, [&](const CommandRow& inner, Envelope::Args one) {
     ahead_->touch(inner, one, command.database);
   });
-  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken("read-script-not-counted"))
-    LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
   INVARIANT(has_keys);
@@ -196,9 +194,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
 }
 
 void ReplicatedStore::mark_order_ahead(const BatchHead& head, const BatchCommand& write, BatchWriter& log) {
-  if (state_.level() < kLevelOfOrderedStamps || ahead_->is_last_cancelled() ||
-      !state_.records().has(write.stamp))
-    return;
+  if (ahead_->is_last_cancelled() || !state_.records().has(write.stamp)) return;
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(write.arguments, args));
   for (const OrderMark& mark : marks_of(write, *find_command(args).row, args)) {

@@ -7,6 +7,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 
 namespace ringhold {
 

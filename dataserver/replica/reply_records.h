@@ -21,6 +21,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
 #include "common/base/memory_limits.h"
+#include "common/base/old_levels.h"
 #include "common/wire/codec.h"
 #include "dataserver/replica/entry_codec.h"
 

@@ -22,9 +22,9 @@ std::size_t RunningBatch::insert(const BatchCommand& command) {
   return payload_commands_read_ + inserted_.size() - 1;
 }
 
-std::string RunningBatch::payload(ReleaseLevel level) const {
+std::string RunningBatch::payload() const {
   BatchWriter writer;
-  writer.begin(head(), level);
+  writer.begin(head());
   BatchReader sent(payload_);
   auto inserted = inserted_.begin();
   std::size_t taken = 0;

@@ -27,7 +27,7 @@ class RunningBatch {
   std::size_t insert(const BatchCommand& command);
   bool has_insertions() const { return !inserted_.empty(); }
   // Encodes all commands in their order, including the commands that have not run.
-  std::string payload(ReleaseLevel level) const;
+  std::string payload() const;
 
   // Called after each command with its position and its reply. The function may insert commands, and may be
   // empty.

@@ -5,6 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/log.h"
+#include "common/base/old_levels.h"
 #include "common/base/slot.h"
 #include "dataserver/replica/cache_users.h"
 #include "dataserver/replica/shared_stamps.h"

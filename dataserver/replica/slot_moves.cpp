@@ -7,6 +7,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "dataserver/backup/apply_edits.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/key_pieces.h"
@@ -22,7 +23,7 @@ namespace {
 constexpr UnixMs kSameClockMs = 40;
 // Flags of an attempt in a snapshot.
 constexpr std::uint8_t kArrivedWhole = 1;
-constexpr std::uint8_t kArrivedAhead = 2;  // replies and functions follow; of kLevelOfRepliesAhead
+constexpr std::uint8_t kArrivedAhead = 2;  // replies and functions follow
 
 // Calls visit(Slot) for each slot of them.
 template <typename Visit>

@@ -118,7 +118,7 @@ class StepEffects {
   StepAnswer check_members(const TransactionOutcome& outcome) {
     const SlotSet served = state_.moves().served();
     if (outcome.members.size() == 1) return check(outcome.members.front(), served);
-    StepAnswer answer{.verdict = StepVerdict::kDone, .level = kLevelOfGroups};
+    StepAnswer answer{.verdict = StepVerdict::kDone, .level = state_.level()};
     for (std::size_t i = 0; i < outcome.members.size(); ++i) {
       if (check(outcome.members[i], served).verdict == StepVerdict::kDone) continue;
       answer.verdict = StepVerdict::kTaken;

@@ -58,8 +58,7 @@ class TransactionPartWriter {
   std::size_t bytes() const { return writes_.size(); }
 
   // Encodes one shard's work for the transaction, or returns an empty string if there is nothing to do. The
-  // replies of `commands` are limited to 1/`reply_shares` of the usual size. `reply_shares` above 1 needs
-  // kLevelOfExactCopies, and `after_lock_ms` above 0 needs kLevelOfCommonTime.
+  // replies of `commands` are limited to 1/`reply_shares` of the usual size.
   std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
                      std::size_t reply_shares = 1, std::uint64_t after_lock_ms = 0) const;
 

@@ -179,7 +179,7 @@ bool read_step(WireReader& in, SlotLock& lock) {
   return in.ok();
 }
 
-// A single transaction has the same format at all levels.
+// A single transaction has the same format in old logs.
 void write_step(WireWriter& out, const TransactionOutcome& outcome) {
   const bool is_lone =
       outcome.members.size() == 1 && outcome.members.front().shares == share_of_each_part(outcome);
@@ -342,12 +342,11 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   out.varint(answer.step_bytes_max);
   out.bytes(answer.copies);
   write_texts(out, answer.probe_replies);
-  if (answer.level < kLevelOfExactCopies) return;
+  if (answer.level < kOldestPeerLevel) return;
   out.varint(answer.reserved_bytes);
   out.varint(answer.answered_after_ms);
   out.varint(answer.took_ms);
   write_group_answer(out, answer);
-  if (answer.level < kLevelOfCommonTime) return;
   out.varint(answer.watched_expiries.size());
   // kNoDeadline (-1) is written as 0.
   for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);
@@ -368,12 +367,11 @@ bool read_step(WireReader& in, StepAnswer& answer) {
   answer.step_bytes_max = in.varint();
   answer.copies = in.bytes();
   if (!read_texts(in, answer.probe_replies)) return false;
-  if (answer.level < kLevelOfExactCopies) return true;
+  if (answer.level < kOldestPeerLevel) return true;
   answer.reserved_bytes = in.varint();
   answer.answered_after_ms = in.varint();
   answer.took_ms = in.varint();
   if (!read_group_answer(in, answer)) return false;
-  if (answer.level < kLevelOfCommonTime) return true;
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     if (!read_time(in, answer.watched_expiries.emplace_back())) return false;
     --answer.watched_expiries.back();

@@ -150,8 +150,7 @@ struct ReserveStep {
   std::uint64_t bytes = 0;
 };
 
-// Asks for one page of the keys that a transaction copies from a shard. This request is not logged, and needs
-// kLevelOfGroups.
+// Asks for one page of the keys that a transaction copies from a shard. This request is not logged.
 struct CopyStep {
   Id128 attempt;
   std::uint64_t token = 0;
@@ -174,7 +173,6 @@ struct LockRequest {
   std::vector<std::string> copied;  // The keys of which the coordinating shard wants copies.
   std::vector<std::string> probes;  // Reads to execute under the lock, in the format of encode_arguments.
 
-  // The remaining fields are sent from kLevelOfGroups on.
   // If true, an unavailable slot or a changed key does not fail the LOCK. The answer lists them instead.
   bool is_for_group = false;
   // The keys whose sizes the coordinating shard wants to know.
@@ -250,7 +248,7 @@ struct StepAnswer {
   std::uint64_t token = 0;
   UnixMs lock_time = 0;
   std::uint64_t value_bytes_max = 0;
-  // The shard's level. From kLevelOfGroups on, it is also set for refused LOCKs and for polls.
+  // The shard's level, in the answers to LOCKs, polls and the COMMIT of a group.
   ReleaseLevel level = kFirstLevel;
   // True if the shard refuses commands that need memory.
   bool is_full = false;
@@ -263,7 +261,8 @@ struct StepAnswer {
   // The replies to the reads in LockRequest::probes.
   std::vector<std::string> probe_replies;
 
-  // The next three fields are sent from kLevelOfExactCopies on.
+  // The remaining fields are sent only if `level` is set, and is at least kOldestPeerLevel.
+  //
   // The memory that the transaction may add at this shard without a RESERVE request.
   std::uint64_t reserved_bytes = UINT64_MAX;
   // The time from `lock_time` to this answer, by the shard's clock.
@@ -271,8 +270,7 @@ struct StepAnswer {
   // The time from the LOCK's arrival to this answer.
   std::uint64_t took_ms = 0;
 
-  // The next six fields concern groups of transactions that share their locks, and are also sent from
-  // kLevelOfExactCopies on.
+  // The next six fields concern groups of transactions that share their locks.
   //
   // For LOCK, the indexes of the watched keys that have changed. For COMMIT, the indexes of the transactions
   // that have failed.
@@ -289,7 +287,7 @@ struct StepAnswer {
   std::vector<CopySize> copy_sizes;
 
   // For each watched key, the next time at which the key or one of its fields expires. Empty if no watched
-  // key expires. Sent from kLevelOfCommonTime on.
+  // key expires.
   std::vector<UnixMs> watched_expiries;
 };
 

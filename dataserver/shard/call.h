@@ -41,12 +41,4 @@ struct Call {
   std::uint64_t noloop_client = 0;
 };
 
-// Returns true if a log of the given level cannot hold the command.
-inline bool needs_level_above(ReleaseLevel level, const Call& call) {
-  if (level >= kOwnLevel) return false;
-  return (call.database.is_whole() && level < kLevelOfDatabases) ||
-         (is_in_chain(call.stamp->sharing) && level < kLevelOfBounds) ||
-         needs_level_above(level, *call.row, call.args);
-}
-
 }  // namespace ringhold

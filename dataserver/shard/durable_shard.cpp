@@ -214,8 +214,8 @@ bool DurableShard::needs_log(const Call& call) {
   if (!leads() || is_local_to_server(row)) return false;
   // A read that is too new for the log's level is refused like a write. Otherwise the read would succeed only
   // when it happens not to need the log.
-  if (!row.is_read_only() || is_in_chain(call.stamp->sharing) || needs_level_above(log_level(), call) ||
-      replica_->reads_by_log(call.sender, call.slot))
+  if (!row.is_read_only() || is_in_chain(call.stamp->sharing) ||
+      needs_level_above(log_level(), row, call.args) || replica_->reads_by_log(call.sender, call.slot))
     return true;
   if (store_.lasting_keys() == store_.size()) return false;
   const UnixMs logged = replica_->log_time();
@@ -253,7 +253,8 @@ void DurableShard::propose(std::string payload, bool is_barrier, const ProposalD
 // --- capacity ---
 
 // The leader does not know its slots in these cases:
-// - It has not applied all entries of earlier leaders, or it is committing the cluster's first topology.
+// - It has not applied all entries of earlier leaders, or its log is still below kOldestPeerLevel.
+// - It is committing the cluster's first topology.
 // - Its topology is not confirmed yet.
 // - A topology that changes its slots is being written to the log, so keys are about to arrive or leave.
 // - The log has a newer topology than the one by which this server routes.

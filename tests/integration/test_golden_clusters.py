@@ -8,9 +8,10 @@ import time
 from harness import golden_archives, golden_clusters, preload, workspace
 from harness.case import case
 from harness.certs import CertSet
-from harness.cluster import Cluster
+from harness.cluster import Cluster, keys_of
 from harness.golden_clusters import STATES, GoldenCluster, stamped_reply, states_of, users_of
 from harness.keyspace import ask, expect_same
+from harness.releases import RELEASES, own_level
 from harness.transfer import done
 from harness.wait import eventually
 
@@ -51,6 +52,16 @@ def expect_kept_flush(node, env):
     assert ask(node, "GET", "flushed", database=2) == b"1"
 
 
+def expect_own_level_and_writes(cluster, shard):
+    def level():
+        return next(one["release_level"] for one in cluster.status()["shards"] if one["name"] == shard)
+
+    eventually(lambda: level() == own_level(), f"shard {shard} has this release's level")
+    (key,) = keys_of([owner[0] for owner in cluster.owners()], shard, 1)
+    assert ask(cluster.proxy, "JSON.SET", key, "$", "[1]") == "OK"
+    assert ask(cluster.proxy, "JSON.GET", key) == b"[1]"
+
+
 @case(variants={f"{level}.{state}": (level, state) for level in LEVELS for state in states_of(number_of(level))}, slow=True)
 def opens_whole(level_and_state):
     level, state = level_and_state
@@ -72,6 +83,23 @@ def opens_whole(level_and_state):
     if number_of(level) >= LEVEL_OF_KEPT_FLUSHES:
         expect_kept_flush(cluster.proxy, env)
     for node in reversed(nodes):
+        node.stop()
+
+
+@case(variants={release.version: release for release in RELEASES}, slow=True)
+def is_upgraded_by_a_full_stop(release):
+    """As docs/operations.md says. Shard a does not depend on b, whose server comes back later."""
+    packed = LEVELS[f"level-{release.level}"]
+    env = clock_at(golden_archives.recorded(packed)["time"] / 1000 + 2)
+    cluster = GoldenCluster(certs=lasting_certs(), env=env)
+    unpack(packed, "logs", cluster.folder)
+    cluster["a1"].start()
+    cluster.proxy.start()
+    expect_own_level_and_writes(cluster, "a")
+    cluster["b1"].start()
+    expect_own_level_and_writes(cluster, "b")
+    cluster.wait_serving()
+    for node in (cluster.proxy, cluster["b1"], cluster["a1"]):
         node.stop()
 
 

@@ -7,7 +7,7 @@ from harness import workspace
 from harness.aside import from_conda
 from harness.case import case
 from harness.processes import run
-from harness.releases import LEVELS, RELEASES, git, levels_in, own_level, require_commit
+from harness.releases import LEVELS, OLD_LEVELS, RELEASES, git, levels_in, own_level, require_commit
 
 ROOT = workspace.ROOT
 ROWS = "common/command/rows_*.h"
@@ -56,7 +56,7 @@ def no_write_is_added_to_a_released_level():
     version, released, commit = RELEASES[-1]
     require_commit(commit)
     then = levels_of_writes(git("grep", "-h", "--no-line-number", "", commit, "--", ROWS).decode(), git("show", f"{commit}:{LEVELS}").decode())
-    now = levels_of_writes("".join(path.read_text() for path in ROOT.glob(ROWS)), (ROOT / LEVELS).read_text())
+    now = levels_of_writes("".join(path.read_text() for path in ROOT.glob(ROWS)), (ROOT / LEVELS).read_text() + (ROOT / OLD_LEVELS).read_text())
     assert then["set"] == 1 and then["json.set"] == 14, "the rows are not understood"
     differing = {(name, level) for name, level in now.items() if level <= released} ^ set(then.items())
     assert not differing, f"not as in {version}: {sorted(differing)}; a new command needs level {released + 1}"

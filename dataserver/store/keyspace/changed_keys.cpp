@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "dataserver/store/types/hash/field_deadlines.h"
 

@@ -8,6 +8,7 @@ from harness import workspace
 from harness.case import Skip
 
 LEVELS = "common/base/release_level.h"
+OLD_LEVELS = "common/base/old_levels.h"
 GIT = ("git", "-c", f"safe.directory={workspace.ROOT}", "-C", workspace.ROOT)
 
 

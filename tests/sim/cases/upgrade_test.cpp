@@ -1,6 +1,7 @@
 // Servers that are upgraded to a release that writes something new (common/base/release_level.h).
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -39,44 +40,6 @@ TEST_CASE("upgrade: a shard's log says what is new when its last replica knows i
   CHECK(w.ask(client, {"INFO", "ringhold"}).find(fmt::format("release_level:{}\r\n", kNextLevel)) !=
         std::string::npos);
   CHECK(w.sim.violations().empty());
-}
-
-TEST_CASE("upgrade: one-redis is placed when the last replica can read that, and not before") {
-  ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0, .first_level = kLevelOfBalance - 1});
-  REQUIRE(is_complete_within(w, seconds(5)));
-  upgrade(w, w.server(0));
-  upgrade(w, w.server(1));
-  w.cluster.crash(w.server(2), CrashMode::kReset);
-  w.listed[0].databases = {kOneRedis.number};
-  w.save();
-  CHECK_FALSE(w.agrees_within(seconds(5)));
-  w.server(2).level = kOwnLevel;
-  w.cluster.start(w.server(2));
-  CHECK(w.agrees_within(seconds(20)));
-  CHECK(w.sim.violations().empty());
-}
-
-TEST_CASE("upgrade: documents move only to a shard that knows them") {
-  ClusterWorld w(
-      Plan{.servers = 2, .replicas = 1, .spares = 0, .moves_slots = true, .first_level = kLevelOfJson - 1});
-  REQUIRE(is_complete_within(w, seconds(5)));
-  upgrade(w, w.server(0));
-  RespClient& client = w.connect(w.cluster.proxies()[0].address);
-  std::vector<std::string> keys;
-  for (int i = 0; i < 20; ++i) {
-    const std::string key = std::to_string(i);
-    if (w.ask(client, {"JSON.SET", key, "$", "[1]"}) == "+OK\r\n") keys.push_back(key);
-  }
-  REQUIRE((!keys.empty() && keys.size() < 20));
-  w.listed[1].weight = 9;
-  w.save();
-  w.sim.run_for(seconds(3));
-  CHECK(w.topology()->slots_to_move() > 0);
-  w.cluster.crash(w.server(1), CrashMode::kReset);
-  w.server(1).level = kOwnLevel;
-  w.cluster.start(w.server(1));
-  REQUIRE(w.sim.run_until([&] { return w.topology()->slots_to_move() == 0; }, seconds(20)));
-  for (const std::string& key : keys) CHECK(w.ask(client, {"JSON.GET", key}) == "$3\r\n[1]\r\n");
 }
 
 TEST_CASE("upgrade: a replica that is down counts with what it said, and one that never spoke as old") {
@@ -122,7 +85,7 @@ TEST_CASE("upgrade: an older server cannot join any more, until it is upgraded")
   CHECK(w.sim.violations().empty());
 }
 
-TEST_CASE("upgrade: a data server refuses a caller that is older than the first release") {
+TEST_CASE("upgrade: a data server refuses a caller that is older than the oldest supported release") {
   ClusterWorld w(Plan{.servers = 1, .replicas = 1, .spares = 0});
   REQUIRE(is_complete_within(w, seconds(5)));
   for (const ReleaseLevel level : {kFirstLevel, ReleaseLevel{kOldestPeerLevel - 1}, kOldestPeerLevel}) {
@@ -175,17 +138,38 @@ TEST_CASE("regression: a command that waits for the level goes on as soon as the
   const auto level = [&w] { return w.server(0).program->replica().log_level; };
   RespClient& client = w.connect();
   w.send(client, {"XADD", "stream", "1-1", "field", "value"});
-  w.sim.run_for(milliseconds(10));
-  REQUIRE(level() == kFirstLevel);
   REQUIRE(w.sim.run_until([&] { return level() == kOwnLevel; }, seconds(1)));
   w.sim.run_for(limits::kHousekeepingInterval / 2);
   CHECK(client.replies == std::vector<std::string>{"$3\r\n1-1\r\n"});
 }
 
+TEST_CASE("upgrade: a founder that crashes while its level rises serves afterwards") {
+  for (int after_us = 0; after_us < 6000; after_us += 250) {
+    CAPTURE(after_us);
+    ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0}, ClusterWorld::NothingRuns{});
+    for (SimServer& server : w.cluster.servers()) w.cluster.start(server);
+    REQUIRE(w.cluster.start(w.cluster.proxies().front()));
+    const auto founder = [&w] {
+      return std::ranges::find_if(w.cluster.servers(), [](const SimServer& server) {
+        const raft::Core* core = server.program->replica().core;
+        return core != nullptr && core->is_leader();
+      });
+    };
+    REQUIRE(w.sim.run_until([&] { return founder() != w.cluster.servers().end(); }, seconds(5)));
+    SimServer& server = *founder();
+    w.sim.run_for(std::chrono::microseconds(after_us));
+    w.cluster.crash(server, CrashMode::kSilent);
+    w.cluster.start(server);
+    REQUIRE(is_complete_within(w, seconds(20)));
+    CHECK(first_answer(w, w.connect(), {{"JSON.SET", "key", "$", "1"}}) == "+OK\r\n");
+    CHECK(w.sim.violations().empty());
+  }
+}
+
 TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
   SimWorld sim(1);
   SimLoop& loop = sim.add_process({.name = "d0", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
-  const DataServerOptions options{.data_dir = "data", .level = kFirstLevel};
+  const DataServerOptions options{.data_dir = "data", .level = kOldestPeerLevel};
   std::optional<DurableShard> shard;
   sim.run_on(loop, [&] {
     shard.emplace(loop.world(), options);
@@ -204,17 +188,15 @@ TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
     Dispatcher dispatcher(loop.world().clock, *shard, backpressure, archive);
     const std::vector<std::string_view> args = {"get", "key"};
     CommandRow row = *find_command(args).row;
-    const auto refusal = [&](Database database) {
-      ringhold::Call call{.row = &row, .args = args, .database = database};
+    const auto refusal = [&] {
+      ringhold::Call call{.row = &row, .args = args};
       REQUIRE(dispatcher.find_keys(call).ok());
       return dispatcher.admit(call, {.address = options.addr}).error;
     };
-    CHECK(refusal({}).empty());
+    CHECK(refusal().empty());
     // A read, too, though it need not be in the log: else it would work now and then.
-    CHECK(refusal(Database{1}) ==
-          "ERR not all replicas of this shard know numbered databases yet: upgrade the others first");
-    row.level = kNextLevel;
-    CHECK(refusal({}) == "ERR not all replicas of this shard know 'get' yet: upgrade the others first");
+    row.level = kOwnLevel;
+    CHECK(refusal() == "ERR not all replicas of this shard know 'get' yet: upgrade the others first");
     shard.reset();
   });
 }

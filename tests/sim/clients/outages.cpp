@@ -90,7 +90,7 @@ class Appender {
     Append next{.keys = {key}, .commands = {{"RPUSH", key, number}}, .deadline = site_.now() + 30'000};
     if (only_pushes) {
       // A transaction or a script would hold back the pushes after it.
-      next.must_succeed = site_.plan().first_level >= kLevelOfSeries;
+      next.must_succeed = true;
     } else if (style_ == Style::kAcrossShards && !rng.one_in(4)) {
       next.keys.push_back(key_at((tag + 1 + rng.below(kOutageTags - 1)) % kOutageTags));
       next.commands = {{"MULTI"}, {"RPUSH", key, number}, {"RPUSH", next.keys.back(), number}, {"EXEC"}};
@@ -306,8 +306,8 @@ class OutageDrill {
   }
 
   // Appends queue behind a request that needs a little more than a deadline. The first of them reach their
-  // shard too late, and later ones in time. These must come back too. Older servers execute them, and then a
-  // retry of the first ones would put their numbers out of order.
+  // shard too late, and later ones in time. These must come back too, or a retry of the first ones would put
+  // their numbers out of order.
   void saturate_links() {
     constexpr std::int64_t kBytesPerMs = 50;
     const Weather thin{.window_bytes = 16 * limits::kKiB, .bytes_per_second = 1000 * kBytesPerMs};
@@ -434,7 +434,7 @@ RunResult run_outage_drill(const RunOptions& options, Plan plan) {
 
 RunResult run_outages_seed(const RunOptions& options) {
   Plan plan = make_clients_plan(options.seed);
-  if (options.seed % 16 == 13) plan.first_level = kLevelOfSeries - 1;
+  if (options.seed % 16 == 13) plan.first_level = kOldestPeerLevel;
   return run_outage_drill(options, std::move(plan));
 }
 

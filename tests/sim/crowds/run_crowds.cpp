@@ -49,7 +49,7 @@ const KnobRow kSmallGroupKnobs[] = {
 
 void add_crowd_trouble(Plan& plan, CrowdDrill drill, SimRng& rng) {
   if (drill == CrowdDrill::kUpgrade) {
-    plan.first_level = rng.one_in(3) ? kLevelOfLocks : kOwnLevel - 1;
+    plan.first_level = kOldestPeerLevel;
     plan.is_untagged = rng.one_in(2);  // then only the first shard is older
   }
   if (drill == CrowdDrill::kChaos)

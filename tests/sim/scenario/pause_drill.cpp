@@ -38,8 +38,7 @@ void run_pause_drill(SimWorld& world, SimCluster& cluster) {
   DrillStage stage(world, cluster, {.name = "sleeper", .host = "10.0.4.9"}, "pause drill");
   const std::string tag = stage.draw_key();
   const SimServer* leader = stage.leader_of(tag);
-  // Before that level, a late command fails if a later one of its pipeline has overtaken it.
-  if (leader == nullptr || leader->program->replica().log_level < kLevelOfSeries) return;
+  if (leader == nullptr) return;
   const std::pair<RespClient*, std::string> writers[] = {
       {&stage.connect(stage.proxy().address), tag + "proxied"},
       {&stage.connect(leader->address), tag + "direct"}};

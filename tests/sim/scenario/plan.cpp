@@ -405,7 +405,7 @@ Plan make_across_plan(std::uint64_t seed) {
   Plan plan = make_everything_plan(seed);
   plan.is_untagged = true;
   const bool has_older_shards = seed % 8 == 3 && plan.replicas > 0;
-  plan.first_level = has_older_shards ? kLevelOfLocks : kOwnLevel;
+  plan.first_level = has_older_shards ? kOldestPeerLevel : kOwnLevel;
   plan.servers = std::max(plan.servers, 2U);
   plan.races = seed % 2 == 0;
   if (!plan.races) return plan;
@@ -413,8 +413,7 @@ Plan make_across_plan(std::uint64_t seed) {
   plan.large_bytes = plan.max_memory = 0;
   plan.eviction = EvictionPolicy::kNone;
   if (seed % 8 != 6) return plan;
-  // Without groups, a leader that fails leaves many waiting LOCKs.
-  if (seed % 16 == 14) plan.first_level = kLevelOfGroups - 1;
+  if (seed % 16 == 14) plan.first_level = kOldestPeerLevel;
   if (seed % 32 == 30) plan.mixed_clients += 20;
   plan.has_only_failovers = true;
   plan.faults = {.failover = 1, .interval_ms = 300, .one_at_a_time = true};

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/effects.h"

@@ -73,30 +73,6 @@ TEST_CASE("admit: a cache refuses a stamped write, unless it is a numbered part"
   CHECK(verdict_on({"flushall"}, kCache, {.stamp = &stamp}).action == Action::kRun);
 }
 
-TEST_CASE("admit: the log takes only what every replica knows") {
-  AdmissionFacts facts = kByLog;
-  facts.level = kFirstLevel;
-  const auto unknown = [](const std::string& what) {
-    return "ERR not all replicas of this shard know " + what + " yet: upgrade the others first";
-  };
-  CHECK(verdict_on({"set", "k", "v"}, facts).action == Action::kLog);
-  CHECK(verdict_on({"xadd", "k", "*", "f", "v"}, facts).error == unknown("'xadd'"));
-  CHECK(verdict_on({"call_script", "1", "k", "x", "x", "x"}, facts).error == unknown("scripts"));
-  CHECK(verdict_on({"set", "k", "v"}, facts, {.database = Database{1}}).error ==
-        unknown("numbered databases"));
-}
-
-TEST_CASE("admit: older logs limit the words of a command, counting those of a wake-up") {
-  AdmissionFacts old = kByLog;
-  old.level = kLevelOfBounds - 1;
-  Words words(limits::arguments_max, "0");
-  words.front() = "del";
-  CHECK(verdict_on(words, old).action == Action::kLog);
-  words.front() = "blpop";
-  CHECK(verdict_on(words, old).error == kTooManyWords);
-  CHECK(verdict_on(words, kByLog).action == Action::kWait);
-}
-
 TEST_CASE("admit: the log limits the bytes of a command") {
   const std::string bytes(limits::replica_command_bytes_max + limits::kMiB + 1, 'x');
   const Words set = {"set", "k", "v"};

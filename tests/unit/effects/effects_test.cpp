@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/base/limits.h"
+#include "common/base/old_levels.h"
 #include "dataserver/store/memory/counted_heap.h"
 #include "tests/sim/everything/plain_store.h"
 #include "tests/unit/effects/table_walk.h"

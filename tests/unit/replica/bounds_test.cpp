@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "common/resp/reply_parser.h"
 #include "dataserver/store/types/string/strings.h"
 #include "tests/unit/replica/two_replicas.h"
@@ -203,6 +204,7 @@ TEST_CASE("bounds: an element that does not fit into a reply stays, unless an ea
     }
     fill();
     CHECK(shard.apply_one({"LPOP", "l", "5"}).starts_with(is_old ? "*5" : "-ERR the reply is too large"));
+    if (is_old) continue;  // No leader runs a script at that level.
     fill();
     CHECK(shard.run_ahead({script("return redis.pcall('LPOP', 'l', 5)")}).front().starts_with("-ERR"));
     CHECK(shard.follower->store.size() == 2);
@@ -210,7 +212,7 @@ TEST_CASE("bounds: an element that does not fit into a reply stays, unless an ea
 }
 
 TEST_CASE("bounds: LMOVE moves no element that it cannot return, unless an earlier release did") {
-  for (const ReleaseLevel level : {kLevelOfSeries, kLevelOfWholeResults}) {
+  for (const ReleaseLevel level : {ReleaseLevel{kLevelOfWholeResults - 1}, kLevelOfWholeResults}) {
     BoundedShard shard(level);
     const bool is_old = level < kLevelOfWholeResults;
     shard.apply_one({"RPUSH", "l", shard.large});

@@ -18,20 +18,16 @@ std::string sample_batch() {
   return writer.take();
 }
 
-TEST_CASE("entries: a stamp that follows the one before is left out, if the log's level allows it") {
+TEST_CASE("entries: a stamp that follows the one before is left out") {
   using namespace std::string_literals;
   const Stamp stamps[] = {{1, 5, 2, 9}, {1, 6, 2, 9}, {}, {1, 7, 2, 9}, {1, 8, 3, 9}};
-  const auto written = [&stamps](ReleaseLevel level) {
-    BatchWriter writer;
-    writer.begin({}, level);
-    for (const Stamp& stamp : stamps) writer.add({RespVersion::k2, stamp, "x"});
-    return writer.take();
-  };
+  BatchWriter writer;
+  writer.begin({});
+  for (const Stamp& stamp : stamps) writer.add({RespVersion::k2, stamp, "x"});
   const std::string whole = "\6\1\0\0\0\0\0\0\0"s;
   const std::string golden =
       "\1" + std::string(19, '\0') + whole + "\5\2\11\1x\26\1x\2\1x\26\1x" + whole + "\10\3\11\1x";
-  CHECK(written(kLevelOfRuns) == golden);
-  CHECK(written(kLevelOfRuns - 1).size() == golden.size() + 22);
+  CHECK(writer.take() == golden);
   BatchReader reader(golden);
   for (const Stamp& stamp : stamps) {
     BatchCommand command;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/old_levels.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_document.h"
 #include "tests/unit/replica/two_replicas.h"

@@ -42,17 +42,17 @@ constexpr std::chrono::milliseconds kDeadline{400};
 
 class Server {
  public:
-  explicit Server(ReleaseLevel level = kOwnLevel) {
+  // Returns as soon as the replica leads. `absent` are further members, which never connect.
+  explicit Server(std::vector<raft::Member> absent = {}) {
     log::set_level(log::Level::kOff);
     ReplicaOptions options;
     options.driver.directory = "data/raft";
     options.driver.address = "10.0.0.1:9501";
-    options.driver.level = level;
     options.deadline = kDeadline;
     options.scripts = {nullptr, &work_, [this] { return memory; }};
     options.driver.identity = {id_of(1), id_of(2), raft::ReplicaId{id_of(3)}, "shard-a", false};
-    options.driver.founders =
-        raft::Membership({{options.driver.identity.replica, "10.0.0.1:9501", raft::MemberRole::kVoter}});
+    absent.push_back({options.driver.identity.replica, "10.0.0.1:9501", raft::MemberRole::kVoter});
+    options.driver.founders = raft::Membership(std::move(absent));
     run([&] {
       replica_ = std::make_unique<Replica>(loop_.world(), state_, std::move(options), owner_);
       replica_->start([](const Result<void>& outcome) { REQUIRE(outcome.ok()); });
@@ -146,8 +146,6 @@ class Pipeline final : public ReplicaClient {
 };
 
 void wait_for_own_level(Server& server) {
-  REQUIRE(server.until([&] { return server.replica().leads_with_all(); }));
-  server.run([&] { server.replica().tick(); });
   REQUIRE(server.until([&] { return server.replica().log_level() == kOwnLevel; }));
 }
 
@@ -220,22 +218,45 @@ TEST_CASE("replica: a write to several slots sends only its own client's reads o
 }
 
 TEST_CASE("replica: its log comes to the level that all replicas understand, and says so once") {
-  const auto entries_after_a_second = [](Server& server) {
-    const std::uint64_t before = server.entries();
-    const bool is_raised = server.until([&] {
-      server.run([&] { server.replica().tick(); });
-      return server.replica().log_level() > kFirstLevel;
-    });
-    server.run([&] { server.replica().tick(); });
-    CHECK(is_raised == (server.entries() > before));
-    return server.entries() - before;
-  };
-  Server first(kFirstLevel);
-  CHECK(entries_after_a_second(first) == 0);
-  Server later(3);
-  CHECK(entries_after_a_second(later) == 1);
-  CHECK(later.replica().log_level() == 3);
-  CHECK(later.replica().level_to_join() == 3);
+  Server server;
+  REQUIRE(server.until([&] { return server.replica().leads_with_all(); }));
+  CHECK(server.replica().log_level() == kOwnLevel);
+  CHECK(server.replica().level_to_join() == kOwnLevel);
+  const std::uint64_t before = server.entries();
+  server.run([&] { server.replica().tick(); });
+  server.wait(std::chrono::seconds(1));
+  CHECK(server.entries() == before);
+}
+
+TEST_CASE("replica: an absent member holds the log at the oldest level of a peer, and no lower") {
+  Server server({{raft::ReplicaId{id_of(4)}, "10.0.0.2:9501", raft::MemberRole::kLearner}});
+  REQUIRE(server.until([&] { return server.replica().leads_with_all(); }));
+  CHECK(server.replica().log_level() == kOldestPeerLevel);
+  server.run([&] { server.replica().tick(); });
+  server.wait(std::chrono::seconds(1));
+  CHECK(server.replica().log_level() == kOldestPeerLevel);
+}
+
+TEST_CASE("replica: what is proposed to an old log waits until the level has risen") {
+  Server server;
+  REQUIRE(server.replica().log_level() == kFirstLevel);
+  Pipeline pipeline(server);
+  // At the first level, SET does not know this option.
+  server.run([&] { pipeline.send({"SET", "k", "v", "IFNE", "other"}); });
+  REQUIRE(server.until([&] { return pipeline.is_done(); }));
+  CHECK(pipeline.replies.front() == "+OK\r\n");
+}
+
+TEST_CASE("replica: a leader whose disk cannot take the level does not serve until it can") {
+  Server server;
+  Replica& replica = server.replica();
+  REQUIRE(server.until([&] { return replica.core()->leads_with_all(); }));
+  server.disk().hangs = true;
+  server.wait(kDeadline / 2);
+  CHECK(replica.leads());
+  CHECK_FALSE(replica.leads_with_all());
+  server.disk().hangs = false;
+  CHECK(server.until([&] { return replica.leads_with_all(); }));
 }
 
 TEST_CASE("replica: a pipeline stops at --max-memory") {

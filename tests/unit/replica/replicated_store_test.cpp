@@ -1,5 +1,6 @@
 // What a shard's log is applied to, in the simulated world.
 #include "dataserver/replica/replicated_store.h"
+#include "common/base/old_levels.h"
 
 #include <doctest/doctest.h>
 
@@ -210,12 +211,13 @@ TEST_CASE("replicated store: a snapshot ends and shows its moment, however often
   CHECK(w.store.size() == 3000);
 }
 
-TEST_CASE("replicated store: at the first level, snapshots are as releases write them that know none") {
+TEST_CASE("replicated store: a snapshot of a log at the first level says that level") {
   StateWorld w;
-  w.make(9);
+  w.make(kOwnLevel);
   w.save();
-  // The format, and six things that are empty or zero.
-  CHECK(w.snapshot() == std::string("\x01\0\0\0\0\0\0", 7));
+  // The format, the level, and six things that are empty or zero.
+  CHECK(w.snapshot() == std::string("\x02\x01\0\0\0\0\0\0", 8));
+  CHECK(w.restore().ok());
 }
 
 TEST_CASE("replicated store: it applies nothing from where the log holds what it does not know") {

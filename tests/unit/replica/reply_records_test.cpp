@@ -1,4 +1,5 @@
 #include "dataserver/replica/reply_records.h"
+#include "common/base/old_levels.h"
 
 #include <doctest/doctest.h>
 

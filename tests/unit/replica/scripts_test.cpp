@@ -32,7 +32,9 @@ class Listener final : public ReplyTaker {
 
 struct ScriptReplica {
   explicit ScriptReplica(sim::SimLoop& loop)
-      : work(loop.world()), state(loop.world(), shard, listener, kOwnLevel, {&scripts, &work}) {}
+      : work(loop.world()), state(loop.world(), shard, listener, kOwnLevel, {&scripts, &work}) {
+    shard.set_level(kOwnLevel);
+  }
 
   void apply(std::uint64_t index, std::uint64_t term, const std::string& payload) {
     state.apply(
@@ -115,8 +117,10 @@ TEST_CASE(
   ScriptShard shard;
   ScriptReplica& deposed = *shard.leader;
   shard.sim.run_on(shard.loop, [&] {
+    // A flush cannot be rolled back.
     deposed.state.run_ahead(
-        batch_of({{"CALL_SCRIPT", "k", "EVAL", "return redis.call('SET','k','mine')", "0"}}), raft::Term{1});
+        batch_of({{"FLUSHALL"}, {"CALL_SCRIPT", "k", "EVAL", "return redis.call('SET','k','mine')", "0"}}),
+        raft::Term{1});
     CHECK(deposed.get("k") == "mine");
     deposed.apply(1, 2, batch_of({{"SET", "other", "v"}}));
     CHECK(deposed.listener.lost == 1);

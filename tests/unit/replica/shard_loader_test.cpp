@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/load/load_step.h"
 #include "dataserver/replica/shard_state.h"

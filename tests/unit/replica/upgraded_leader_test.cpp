@@ -1,13 +1,15 @@
-// A leader of this release in a shard whose log still has an earlier level.
+// Replays what the leaders of releases 0.1.0 to 0.4.0 have written while their logs still had an earlier level.
 #include <doctest/doctest.h>
 
 #include <string>
 
+#include "common/base/old_levels.h"
+#include "dataserver/commands/command_writes.h"
 #include "tests/unit/replica/two_replicas.h"
 
 namespace ringhold::testing {
 
-TEST_CASE("an EXEC that an upgraded leader has aborted is aborted by its followers") {
+TEST_CASE("an EXEC that an upgraded leader has aborted is aborted in a replay") {
   TwoReplicas shard(kLevelOfBounds - 1);
   const auto watch = [&shard] {
     const std::string reply = shard.apply_one({"WATCH", "k"});
@@ -18,7 +20,10 @@ TEST_CASE("an EXEC that an upgraded leader has aborted is aborted by its followe
   shard.stamps = true;
   watch();
   shard.stamps = false;
-  shard.run_ahead({script("return 1"), script("return 2")});
+  // Those leaders gave a script without writes a PING, to show that they had counted it.
+  CommandWrites ping(0);
+  ping.add(std::vector<std::string_view>{"ping"});
+  shard.apply(std::vector<Words>(2, {"SCRIPT_WRITES", "k", "", std::string(ping.bytes())}));
   shard.stamps = true;
   const std::string state = watch();
   shard.apply_one({"SET", "k", "acknowledged"});

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "common/base/old_levels.h"
 #include "tests/unit/replica/two_replicas.h"
 #include "tests/unit/shrunk_limit.h"
 
@@ -30,15 +31,13 @@ void log_scripts_without_writes(TwoReplicas& shard, std::size_t count) {
 }
 
 TEST_CASE("watches: a read-only script in the log does not make replicas abort what the leader executes") {
-  for (const ReleaseLevel level : {kLevelOfFunctions, kOwnLevel}) {
-    TwoReplicas shard(level);
-    watch(shard, "other");
-    for (int i = 0; i < 3; ++i) shard.run_ahead({{"CALL_SCRIPT_RO", "k", "EVAL_RO", "return 1", "0"}});
-    CHECK(shard.agree());
-    shard.apply_one({"SET", "k", "100"});
-    CHECK(increments(shard, watch(shard, "k")));
-    CHECK(shard.follower->get("k") == "101");
-  }
+  TwoReplicas shard;
+  watch(shard, "other");
+  for (int i = 0; i < 3; ++i) shard.run_ahead({{"CALL_SCRIPT_RO", "k", "EVAL_RO", "return 1", "0"}});
+  CHECK(shard.agree());
+  shard.apply_one({"SET", "k", "100"});
+  CHECK(increments(shard, watch(shard, "k")));
+  CHECK(shard.follower->get("k") == "101");
 }
 
 TEST_CASE("watches: a WATCH needs no entry while its era lasts long enough") {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "dataserver/store/types/set/sets.h"
 
 namespace ringhold::sets {

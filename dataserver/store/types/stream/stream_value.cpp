@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/base/old_levels.h"
 #include "dataserver/store/types/stream/stream_recorder.h"
 
 namespace ringhold {

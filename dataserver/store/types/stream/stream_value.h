@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/old_levels.h"
 #include "common/base/release_level.h"
 #include "common/wire/codec.h"
 #include "dataserver/store/types/collection.h"

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <cstdint>
 
+#include "common/base/old_levels.h"
 #include "dataserver/store/types/zset/geo_formulas.h"
 #include "dataserver/store/types/zset/portable_math.h"
 

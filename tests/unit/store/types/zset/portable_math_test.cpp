@@ -1,4 +1,5 @@
 #include "dataserver/store/types/zset/portable_math.h"
+#include "common/base/old_levels.h"
 
 #include <doctest/doctest.h>
 
