@@ -4,8 +4,6 @@
 
 #include "cluster/peer/messages.h"
 #include "cluster/upstream/limits.h"
-#include "cluster/upstream/may_publish.h"
-#include "cluster/upstream/pushes.h"
 #include "cluster/upstream/router.h"
 #include "common/base/bug.h"
 
@@ -82,7 +80,7 @@ template <typename Append>
 }
 
 [[gnu::noinline]] bool ClientPipeline::may_overtake_message(const UpstreamRequest& request) {
-  if (!is_transaction(*request.row) && !runs_scripts(*request.row) && !is_atomic(*request.row)) return false;
+  if (!is_envelope(*request.row)) return false;
   const auto has_message = [](const UpstreamRequest& other) {
     if (!other.is_run()) return other.is_message();
     return std::ranges::any_of(other.run.commands(), [](const RunCommand& command) {
@@ -93,7 +91,7 @@ template <typename Append>
   const auto is_ahead = [&](const UpstreamRequest& other) {
     return other.has_left() && other.origin.order < request.origin.order && has_message(other);
   };
-  return may_have_pending_publish_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
+  return may_have_pending_publish_ && backlog_.any_of(is_ahead) && request.may_publish();
 }
 
 // --- sending the held commands ---
@@ -134,8 +132,7 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
 
 void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
-  command.may_pass_held_messages =
-      wave_->has_held_message && request.is_plain() && !may_publish(request, router_.scripts());
+  command.may_pass_held_messages = wave_->has_held_message && request.is_plain() && !request.may_publish();
   command.may_overtake_message = may_have_pending_publish_ && may_overtake_message(request);
   command.is_kept_read = is_kept || request.is_in_doubt();
   command.fits_chain =
@@ -149,7 +146,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   // A PUBLISH or a list push that only waits for earlier writes does not fail as overdue. It holds up no
   // other shard, and is sent when those writes have ended.
   const bool only_follows_writes =
-      verdict == Order::Verdict::kSetAside && (request.is_message() || is_push(*request.row));
+      verdict == Order::Verdict::kSetAside && (request.is_message() || request.row->has(kPush));
   if (!only_follows_writes && fail_if_overdue(request)) return;
   if (verdict == Order::Verdict::kHold) {
     wave_->has_ended = true;

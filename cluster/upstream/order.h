@@ -15,15 +15,15 @@
 //    that uses more than one link.
 // 4. The command is a PUBLISH, and an earlier write is unanswered. A subscriber must be able to read that
 //    write. The message is set aside, and later commands on keys overtake it. But a script or transaction
-//    that may publish waits until the message is answered, because its own messages take another path to the
-//    channel.
+//    that may publish (kMayPublish) waits until the message is answered, because its own messages take
+//    another path to the channel.
 // 5. The command is a write, some shard is durable, and an earlier read of the same slot is unanswered. If
 //    both were retried, the read would see the write. A wave avoids this wait by making the shard keep the
 //    read's reply. That begins a chain, in which each command is executed only if the previous reply was
 //    kept.
 // 6. A chain is in flight, and the command cannot join it. If a reply is not kept, the rest of the chain is
 //    retried.
-// 7. The command is a push (pushes.h), and an earlier write to another slot is unanswered. The worker that
+// 7. The command is a push (kPush), and an earlier write to another slot is unanswered. The worker that
 //    takes the element must be able to read that write. The push is set aside like a message, and so are the
 //    later commands on its slot. Commands on other slots overtake them. An unsharded database counts as one
 //    slot here.
@@ -132,7 +132,7 @@ class Order {
   // Returns true if writes have to wait for earlier reads of their slot (rule 5).
   bool protects_reads() const { return route_.retries_writes && orders_reads(); }
   // Returns true if the command is a push that has to wait for earlier writes to other slots (rule 7).
-  bool is_ordered_push(const CommandRow& row) const { return !route_.has_one_shard && is_push(row); }
+  bool is_ordered_push(const CommandRow& row) const { return !route_.has_one_shard && row.has(kPush); }
 
  private:
   // A command for all shards conflicts with every other command, unless both only read. A transaction across

@@ -23,6 +23,15 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   return args;
 }
 
+[[gnu::noinline]] bool UpstreamRequest::may_publish() const {
+  if (!is_envelope(*row)) return false;
+  bool may = false;
+  for_each_command(
+      *row, sink_arguments(arguments.view()),
+      [&may](const CommandRow& inner, Envelope::Args /*args*/) { may = may || inner.has(kMayPublish); });
+  return may;
+}
+
 [[gnu::noinline]] SlotSpan UpstreamRequest::slots() const {
   if (row->routing == Routing::kScatter || (target.many_slots && row->keys.patterns)) return {};
   if (!target.many_slots) return {&target.slot, 1};

@@ -155,8 +155,10 @@ struct UpstreamRequest : RequestState {
   std::size_t commands() const { return is_run() ? run.commands().size() : 1; }
   bool has_reads() const { return row->is_read_only() || run.has_reads(); }
   bool has_writes() const { return row->is_write() || run.has_writes(); }
-  bool holds_back_pushes() const { return is_run() ? run.holds_back_pushes() : is_awaited_by_pushes(*row); }
+  bool holds_back_pushes() const { return is_run() ? run.holds_back_pushes() : row->holds_back_pushes(); }
   bool is_message() const { return row->id == CommandId::kSendMessage; }
+  // Returns true if the request is a script or a transaction that may send a Pub/Sub message.
+  bool may_publish() const;
   bool is_plain() const { return is_plain_on_keys(*row) && shard.empty(); }
   bool is_queued() const { return place == RequestPlace::kHeld || place == RequestPlace::kRetry; }
   bool has_left() const { return place == RequestPlace::kParked || place == RequestPlace::kInFlight; }

@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/upstream/pushes.h"
 #include "common/base/ids.h"
 #include "common/command/command_table.h"
 
@@ -43,7 +42,7 @@ class Run {
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }
   bool has_writes() const { return has_writes_; }
-  // Returns true if one of the commands is a write that later list and stream pushes wait for (pushes.h).
+  // Returns true if one of the commands is a write that later list and stream pushes wait for.
   bool holds_back_pushes() const { return holds_back_pushes_; }
   // Returns the part of the request's arguments that belongs to one command.
   std::string_view arguments_of(std::size_t index, std::string_view all) const {
@@ -55,7 +54,7 @@ class Run {
     commands_.push_back(command);
     ++unanswered_;
     if (!command.row->has(kPubSub)) (command.row->is_read_only() ? has_reads_ : has_writes_) = true;
-    if (!holds_back_pushes_) holds_back_pushes_ = is_awaited_by_pushes(*command.row);
+    if (!holds_back_pushes_) holds_back_pushes_ = command.row->holds_back_pushes();
   }
   void mark_answered(std::size_t first, std::size_t count) {
     for (RunCommand& command : std::span(commands_).subspan(first, count)) command.is_answered = true;
@@ -75,7 +74,7 @@ class Run {
   bool has_reads_ = false;
   // True if one of the commands is a write.
   bool has_writes_ = false;
-  // True if later pushes have to wait for one of the commands. See is_awaited_by_pushes().
+  // True if later pushes have to wait for one of the commands.
   bool holds_back_pushes_ = false;
 };
 

@@ -73,8 +73,7 @@ class AwaitedWrites {
     if (!request.holds_back_pushes()) return;
     if (!request.is_run()) add(request.origin.order, only_unit_of(request));
     for (const RunCommand& command : request.run.commands()) {
-      if (!command.is_answered && is_awaited_by_pushes(*command.row))
-        add(command.order, unit_of(command.slot));
+      if (!command.is_answered && command.row->holds_back_pushes()) add(command.order, unit_of(command.slot));
     }
   }
   // Returns true if a write to a slot other than `slot` has a lower sequence number than `order`.

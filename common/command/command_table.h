@@ -48,9 +48,11 @@ enum class Gather : std::uint8_t {
   kWords,    // one word per key, with blanks between them, put back into the order of the keys (WATCH)
 };
 
+using CommandFlags = std::uint64_t;
+
 // Redis's command flags, as COMMAND INFO shows them; those from kRandomOutput on are shown elsewhere, or not
 // at all.
-enum CommandFlag : std::uint32_t {
+enum CommandFlag : CommandFlags {
   kWrite = 1U << 0U,
   kReadOnly = 1U << 1U,
   kDenyOom = 1U << 2U,  // refused when memory is at the bound and nothing may be evicted
@@ -86,6 +88,16 @@ enum CommandFlag : std::uint32_t {
   kNeverAdds = 1U << 27U,     // it updates its key and adds a few bytes to it once at most: XACK, EXPIRE
   kMayStore = 1U << 28U,      // it only reads unless it says STORE; then its `twin` is executed
   kAcrossShards = 1U << 29U,  // ATOMIC and its steps: the Dispatcher does not execute them
+
+  // These flags decide which commands of a pipeline wait for each other (cluster/upstream/order.h).
+
+  // The command sends a Pub/Sub message, or runs a script that is allowed to send one.
+  kMayPublish = 1U << 30U,
+  // The command adds an element to a list or an entry to a stream, which a worker may take immediately.
+  kPush = 1U << 31U,
+  // A later push does not wait for this write. The pops, trims and expiry commands that often follow each push
+  // have this flag. Otherwise a pipeline over many lists would need one commit for each list.
+  kPassedByPushes = CommandFlags{1} << 32U,
 };
 
 // What the log says when a client has sent a command (AuditLog).
@@ -150,7 +162,7 @@ struct CommandRow {
   CommandId id = CommandId::kCount;
   // Redis's: positive = exactly, negative = at least; counts the name (and subcommand).
   std::int16_t arity = 0;
-  std::uint32_t flags = 0;  // CommandFlag
+  CommandFlags flags = 0;
   KeySpec keys;
   Routing routing = Routing::kProcess;
   Gather gather = Gather::kNone;
@@ -179,6 +191,7 @@ struct CommandRow {
   // Whether a shard executes it while a script is running: SCRIPT KILL, for instance.
   bool passes_scripts() const { return (flags & kAllowBusy) != 0 && (flags & kNotOnKeys) != 0; }
   bool is_read_only() const { return (flags & (kReadOnly | kNotOnKeys)) != 0; }
+  bool holds_back_pushes() const { return is_write() && (flags & (kPush | kPassedByPushes)) == 0; }
   // Every command is for shards, for the process that the client is connected to, or for its connection.
   bool is_for_shards() const {
     return routing == Routing::kKeys || routing == Routing::kSplit || routing == Routing::kScatter ||

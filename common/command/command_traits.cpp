@@ -6,7 +6,7 @@ namespace ringhold {
 namespace {
 
 struct FlagName {
-  std::uint32_t flag;
+  CommandFlags flag;
   std::string_view name;
 };
 
@@ -38,7 +38,7 @@ constexpr FlagName kKeyFlagNames[] = {
     {kNotKey, "not_key"},
 };
 
-Names names_of(std::uint32_t flags, std::span<const FlagName> table) {
+Names names_of(CommandFlags flags, std::span<const FlagName> table) {
   Names names;
   for (const FlagName& entry : table) {
     if ((flags & entry.flag) != 0) names.push_back(entry.name);

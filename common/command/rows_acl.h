@@ -5,7 +5,7 @@
 
 namespace ringhold::rows {
 
-inline constexpr std::uint32_t kAclFlags = kNoScript | kLoading | kStale;
+inline constexpr CommandFlags kAclFlags = kNoScript | kLoading | kStale;
 inline constexpr std::string_view kByUsers = "O(N) where N is the number of users.";
 
 inline constexpr CommandRow kAclRows[] = {

@@ -6,7 +6,7 @@
 namespace ringhold::rows {
 
 // What every CLIENT subcommand but HELP is flagged with.
-inline constexpr std::uint32_t kClientFlags = kNoScript | kLoading | kStale;
+inline constexpr CommandFlags kClientFlags = kNoScript | kLoading | kStale;
 
 inline constexpr CommandRow kConnectionRows[] = {
     {.name = "ping",

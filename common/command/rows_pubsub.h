@@ -15,7 +15,7 @@
 
 namespace ringhold::rows {
 
-inline constexpr std::uint32_t kPubSubFlags = kPubSub | kLoading | kStale;
+inline constexpr CommandFlags kPubSubFlags = kPubSub | kLoading | kStale;
 
 inline constexpr CommandRow kPubSubRows[] = {
     {.name = "listen",
@@ -54,7 +54,7 @@ inline constexpr CommandRow kPubSubRows[] = {
     {.name = "publish",
      .id = CommandId::kPublish,
      .arity = 3,
-     .flags = kPubSubFlags | kFast | kTenantFiltered,
+     .flags = kPubSubFlags | kFast | kTenantFiltered | kMayPublish,
      .routing = Routing::kConnection,
      .group = CommandGroup::kPubsub,
      .since = "2.0.0",
@@ -162,7 +162,7 @@ inline constexpr CommandRow kPubSubRows[] = {
     {.name = "spublish",
      .id = CommandId::kSpublish,
      .arity = 3,
-     .flags = kPubSubFlags | kFast | kTenantFiltered,
+     .flags = kPubSubFlags | kFast | kTenantFiltered | kMayPublish,
      .keys = one_key(kNotKey),
      .routing = Routing::kConnection,
      .group = CommandGroup::kPubsub,

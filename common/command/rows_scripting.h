@@ -14,7 +14,7 @@
 
 namespace ringhold::rows {
 
-inline constexpr std::uint32_t kScriptFlags =
+inline constexpr CommandFlags kScriptFlags =
     kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys | kMovableKeys;
 inline constexpr KeySpec kScriptKeys = {.numkeys_at = 2, .flags = kReadModify};
 inline constexpr KeySpec kReadScriptKeys = {.numkeys_at = 2, .flags = kRead};
@@ -52,7 +52,7 @@ inline constexpr CommandRow kScriptingRows[] = {
     {.name = "eval",
      .id = CommandId::kEval,
      .arity = -3,
-     .flags = kScriptFlags | kTenantFiltered,
+     .flags = kScriptFlags | kTenantFiltered | kMayPublish,
      .keys = with_notes(kScriptKeys,
                         "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE"),
      .routing = Routing::kKeys,
@@ -76,7 +76,7 @@ inline constexpr CommandRow kScriptingRows[] = {
     {.name = "evalsha",
      .id = CommandId::kEvalsha,
      .arity = -3,
-     .flags = kScriptFlags | kTenantFiltered,
+     .flags = kScriptFlags | kTenantFiltered | kMayPublish,
      .keys = kScriptKeys,
      .routing = Routing::kKeys,
      .group = CommandGroup::kScripting,
@@ -98,7 +98,7 @@ inline constexpr CommandRow kScriptingRows[] = {
     {.name = "fcall",
      .id = CommandId::kFcall,
      .arity = -3,
-     .flags = kScriptFlags,
+     .flags = kScriptFlags | kMayPublish,
      .keys = with_notes(kScriptKeys,
                         "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE"),
      .routing = Routing::kKeys,

@@ -6,8 +6,8 @@
 namespace ringhold::rows {
 
 // What every CONFIG and DEBUG subcommand but HELP is flagged with.
-inline constexpr std::uint32_t kAdminFlags = kAdminFlag | kNoScript | kLoading | kStale;
-inline constexpr std::uint32_t kSlowlogFlags = kAdminFlag | kLoading | kStale;
+inline constexpr CommandFlags kAdminFlags = kAdminFlag | kNoScript | kLoading | kStale;
+inline constexpr CommandFlags kSlowlogFlags = kAdminFlag | kLoading | kStale;
 
 inline constexpr CommandRow kServerRows[] = {
     {.name = "bgsave",

@@ -10,7 +10,7 @@
 
 namespace ringhold::rows {
 
-inline constexpr std::uint32_t kTransferFlags = kAdminFlag | kNoScript | kNoMulti;
+inline constexpr CommandFlags kTransferFlags = kAdminFlag | kNoScript | kNoMulti;
 
 inline constexpr CommandRow kTransferRows[] = {
     {.name = "archive",

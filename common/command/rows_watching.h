@@ -6,7 +6,7 @@
 
 namespace ringhold::rows {
 
-inline constexpr std::uint32_t kAskingFlags = kAdminFlag | kNoScript | kLoading | kStale;
+inline constexpr CommandFlags kAskingFlags = kAdminFlag | kNoScript | kLoading | kStale;
 
 inline constexpr CommandRow kWatchingRows[] = {
     {.name = "latency",

@@ -6,7 +6,6 @@
 #include <array>
 #include <utility>
 
-#include "cluster/upstream/pushes.h"
 #include "common/base/bug.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/store/keyspace/keys_ahead.h"
@@ -85,7 +84,7 @@ bool DataSession::must_wait(const CommandRow& row) {
     return true;
   if (!row.is_for_shards()) return false;
   if (submitted_count_ > 0 && may_be_forwarded(row)) {
-    has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit || is_push(row);
+    has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit || row.has(kPush);
     return true;
   }
   if (!row.is_read_only() || shard_.may_read(fresh_time())) return false;
@@ -169,13 +168,13 @@ bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
          (row.routing == Routing::kScatter && client().tenant != nullptr) || is_push_after_forwarded(row) ||
-         ((row.routing == Routing::kSplit || is_push(row)) && placement_.ownership().count() < kSlotCount &&
+         ((row.routing == Routing::kSplit || row.has(kPush)) && placement_.ownership().count() < kSlotCount &&
           !client().database.is_whole() && !client().knows_cluster);
 }
 
 // Returns true if the command is a push, and earlier commands of its client are in flight to other shards.
 bool DataSession::is_push_after_forwarded(const CommandRow& row) const {
-  return !cluster_.idle() && is_push(row) && !client().knows_cluster;
+  return !cluster_.idle() && row.has(kPush) && !client().knows_cluster;
 }
 
 void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {

@@ -9,6 +9,10 @@ std::vector<std::string_view> message_of(std::string_view text) {
   return {command_row(CommandId::kSendMessage).name, "news", "c", text};
 }
 
+std::vector<std::string_view> script_of(std::string_view text) {
+  return {command_row(CommandId::kCallScript).name, "k", "EVAL", text, "1", "k", "s"};
+}
+
 // H: the head of a chain, C: chained, s: another stamp, -: none.
 std::string places_in_chain(RunWorld& w) {
   std::string places;
@@ -127,22 +131,24 @@ TEST_CASE("waves: a message waits for the writes before it, and later writes pas
   CHECK(w.received() == "abc12");
 }
 
-TEST_CASE("waves: a script passes a message only if it cannot publish") {
-  const auto script = [](std::string_view text) {
-    return std::vector<std::string_view>{
-        command_row(CommandId::kCallScript).name, "k", "EVAL", text, "1", "k", "s"};
-  };
-  for (const bool publishes : {false, true}) {
-    RunWorld w(/*is_durable=*/false);
-    w.send({{"INCR", "a"},
-            message_of("1"),
-            script(publishes ? "redis.call('Publish', 'news', 2)" : "return 1")});
-    CHECK(w.received() == (publishes ? "a" : "as"));
-    w.answer(0);
-    CHECK(w.received() == (publishes ? "a1" : "as1"));
-    w.answer(1);
-    CHECK(w.received() == (publishes ? "a1s" : "as1"));
-  }
+TEST_CASE("waves: a script waits for an earlier message, even if its text does not name PUBLISH") {
+  RunWorld w(/*is_durable=*/false);
+  w.send({{"INCR", "a"}, message_of("1"), script_of("redis.call('pub' .. 'lish', 'news', 2)")});
+  CHECK(w.received() == "a");
+  w.answer(0);
+  CHECK(w.received() == "a1");
+  w.answer(1);
+  CHECK(w.received() == "a1s");
+}
+
+TEST_CASE("waves: the scripts behind a message are sent together") {
+  RunWorld w(/*is_durable=*/true);
+  w.send({message_of("1"), script_of("return 1"), script_of("return 2"), script_of("return 3")});
+  CHECK(w.received() == "1");
+  w.answer(0);
+  CHECK(w.received() == "1sss");
+  w.send({script_of("return 4")});
+  CHECK(w.received() == "1ssss");
 }
 
 TEST_CASE("lanes: only clients with commands in flight fill a lane") {

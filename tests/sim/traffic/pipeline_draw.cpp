@@ -16,6 +16,13 @@ constexpr std::size_t kNoticeKey = 101;
 constexpr std::size_t kLargeKey = 102;
 constexpr std::size_t kLargeValuesInPipelineMax = 3;
 
+bool has_message_since_script(const DrawnPipeline& pipeline) {
+  bool has_message = false;
+  for (const DrawnCommand& command : pipeline.commands)
+    has_message = command.words.front() == "PUBLISH" || (has_message && command.words.front() != "EVAL");
+  return has_message;
+}
+
 }  // namespace
 
 PipelineDraw::PipelineDraw(std::string name, PipelineStyle style, std::uint64_t seed)
@@ -108,6 +115,9 @@ void PipelineDraw::add_many_keys() {
 
 // In a whole database a script may use keys that it does not name.
 void PipelineDraw::add_script() {
+  // The script waits for the message, so the rest is like a pipeline of its own, with two commits.
+  // Exempt by docs/databases.md: "a write, then a `PUBLISH`, and then a script that is not read-only"
+  if (has_message_since_script(pipeline_)) pipeline_.barriers += 2;
   const std::string one = any_key();
   const std::string value = next_value();
   if (style_.is_in_whole_database && rng_.one_in(4))

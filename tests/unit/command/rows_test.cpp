@@ -251,3 +251,29 @@ TEST_CASE("short forms have the keys, routing and kind of what they stand for") 
     CHECK((found.row->keys.first > 0) == (row.keys.first > 0));
   }
 }
+
+TEST_CASE("messages, and scripts that are not read-only, may publish") {
+  for (const CommandRow& row : command_rows()) {
+    CAPTURE(row.name);
+    const bool calls_script = row.group == CommandGroup::kScripting && row.keys.numkeys_at > 0;
+    const bool sends_message = row.group == CommandGroup::kPubsub && row.syntax.ends_with("channel message");
+    CHECK(row.has(kMayPublish) == (sends_message || (calls_script && !row.is_read_only())));
+  }
+}
+
+TEST_CASE("XADD, and the commands whose keyspace event is lpush or rpush, are pushes") {
+  for (const CommandRow& row : command_rows()) {
+    CAPTURE(row.name);
+    const bool adds = row.event == "lpush" || row.event == "rpush" || row.name == "xadd";
+    CHECK(row.has(kPush) == adds);
+  }
+}
+
+TEST_CASE("a push waits for all writes except those that the manual lists") {
+  std::set<std::string_view> passed;
+  for (const CommandRow& row : command_rows()) {
+    if (row.is_write() && !row.holds_back_pushes()) passed.insert(row.name);
+  }
+  CHECK(passed == std::set<std::string_view>{"lpush", "rpush", "lpushx", "rpushx", "xadd", "lpop", "rpop",
+                                             "ltrim", "xtrim", "expire", "pexpire", "expireat", "pexpireat"});
+}
