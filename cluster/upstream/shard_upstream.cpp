@@ -34,6 +34,16 @@ const char* why_too_old(const PeerLink& link, const UpstreamRequest& request) {
   return "it cannot tell what this command has read before";
 }
 
+// A cache must refuse stamps that were set by a client, because it cannot recognise repeated writes.
+void stamp_for_cache(const UpstreamRequest& request, CommandMessage& message) {
+  if (request.stamps == nullptr && !request.row->is_read_only() && !request.may_wait())
+    message.session = request.stamp.session;
+}
+
+UnixMs put_back_deadline(const PeerLink& link) {
+  return link.log_time() + std::chrono::milliseconds(limits::kPutBackKnownFor).count();
+}
+
 // A cache takes a shared stamp only from a flush, so that it clears each slot once.
 void share_stamp(const UpstreamRequest& request, CommandMessage& message) {
   const Stamp& stamp = request.stamp;
@@ -396,14 +406,38 @@ std::string ShardUpstream::closed_reason(const Lane& lane) const {
   return trouble.empty() ? "no majority of its replicas agrees on a leader" : trouble;
 }
 
+// --- writing a request to its link ---
+
 void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
+  put_in_flight(lane, request);
+  CommandMessage message = message_for(lane, request);
+  message.term > 0 ? stamp_for_log(request, message) : stamp_for_cache(request, message);
+  if (request.stamp.deadline == kDeadlineSetByLink) [[unlikely]]
+    message.deadline = put_back_deadline(*lane.link);
+  if (request.may_wait()) [[unlikely]]
+    prepare_wait(lane, request, message);
+  if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
+    share_stamp(request, message);
+  if (runs_scripts(*request.row)) {
+    request.delivery.script.on_sent(message.term);
+    tell_scripts(lane, request);
+  }
+  write_frame(lane, request, message);
+}
+
+[[gnu::always_inline]] inline void ShardUpstream::put_in_flight(Lane& lane, UpstreamRequest& request) {
   attach(request);
   request.place = RequestPlace::kInFlight;
   request.attempt.sent_at = world_.clock.turn_time();
   request.attempt.number = lane.next_number();
   request.attempt.head = lane.window.head();
   if (request.row->has(kAcrossShards)) lane.last_transaction = request.attempt.number;
+  lane.tracking |= request.context.tracking;
   lane.in_flight.push_back(&request);
+}
+
+[[gnu::always_inline]] inline CommandMessage ShardUpstream::message_for(
+    const Lane& lane, const UpstreamRequest& request) const {
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(request.delivery.deadline -
                                                                           world_.clock.turn_time());
   CommandMessage message;
@@ -412,51 +446,37 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   message.role = request.context.role;
   message.client = request.origin.sender->client();
   message.tracking = request.context.tracking;
-  lane.tracking |= request.context.tracking;
   message.deadline = lane.link->log_time() + left.count();
   message.version = topology_.version();
   message.term = lane.link->leadership().term;
-  if (lane.link->peer_level() >= kLevelOfSeries) {
-    message.series = request.origin.sender->series();
-    message.may_end_series = is_retried_if_late(request, message.term > 0);
-  }
-  if (message.term > 0 && (!request.row->is_read_only() || request.attempt.chain != StampSharing::kNone)) {
-    message.is_first_attempt =
-        (!request.is_stamped() || broken("idle-retry")) && lane.link->peer_level() >= kLevelOfIdleWrites;
-    if (!request.is_stamped()) give_stamp(request);
-    const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
-    if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
-    message.sharing = request.attempt.chain;
-    if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
-    message.session = broken("forwarded-without-stamp") ? 0 : request.stamp.session;
-    message.sequence = request.stamp.sequence;
-    message.acknowledged_below = request.stamp.acknowledged_below;
-    message.deadline = request.stamp.deadline;
-  }
-  // A cache must refuse stamps that were set by a client, because it cannot recognise repeated writes.
-  if (message.term == 0 && request.stamps == nullptr && !request.row->is_read_only() && !request.may_wait())
-    message.session = request.stamp.session;
-  if (request.stamp.deadline == kDeadlineSetByLink) [[unlikely]]
-    message.deadline = lane.link->log_time() + std::chrono::milliseconds(limits::kPutBackKnownFor).count();
-  if (request.may_wait() && !request.row->is_read_only()) [[unlikely]]
-    stamp_take(lane, request, message);
-  if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
-    share_stamp(request, message);
+  message.series = request.origin.sender->series();
+  message.may_end_series = is_retried_if_late(request, message.term > 0);
   message.arguments = request.arguments.view();
   message.database = broken("database-lost-on-retry") && request.delivery.retries > 0
                          ? Database()
                          : request.context.database;
   message.tenant = request.origin.tenant;
   message.waited = request.delivery.queued_ms;
-  if (request.may_wait() && !broken("wait-begins-anew")) {
-    const auto waited = world_.clock.turn_time() - request.delivery.began_at;
-    message.waited =
-        static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
-  }
-  if (runs_scripts(*request.row)) {
-    request.delivery.script.on_sent(message.term);
-    tell_scripts(lane, request);
-  }
+  return message;
+}
+
+[[gnu::always_inline]] inline void ShardUpstream::stamp_for_log(UpstreamRequest& request,
+                                                                CommandMessage& message) {
+  if (request.row->is_read_only() && request.attempt.chain == StampSharing::kNone) return;
+  message.is_first_attempt = !request.is_stamped() || broken("idle-retry");
+  if (!request.is_stamped()) give_stamp(request);
+  const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
+  if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
+  message.sharing = request.attempt.chain;
+  if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
+  message.session = broken("forwarded-without-stamp") ? 0 : request.stamp.session;
+  message.sequence = request.stamp.sequence;
+  message.acknowledged_below = request.stamp.acknowledged_below;
+  message.deadline = request.stamp.deadline;
+}
+
+[[gnu::always_inline]] inline void ShardUpstream::write_frame(Lane& lane, UpstreamRequest& request,
+                                                              const CommandMessage& message) {
   // Most servers have heard of it on another link by then, and said so in a pong.
   lane.link->show_topology();
   ByteBuffer& out = lane.link->output();
@@ -470,6 +490,14 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
                         out.generation() == generation;
   lane.last_frame = may_grow ? OpenFrame(out, start) : OpenFrame();
   lane.needs_stamps = message.term > 0;
+}
+
+void ShardUpstream::prepare_wait(const Lane& lane, UpstreamRequest& request, CommandMessage& message) {
+  if (!request.row->is_read_only()) stamp_take(lane, request, message);
+  if (broken("wait-begins-anew")) return;
+  const auto waited = world_.clock.turn_time() - request.delivery.began_at;
+  message.waited =
+      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
 }
 
 // The replies of durable shards move with their slots. Those of a cache stay in its process.
@@ -518,6 +546,8 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     lane.scripts.insert(told);
   });
 }
+
+// --- parked and abandoned requests ---
 
 void ShardUpstream::send_parked(Lane& lane, bool renews_deadlines) {
   while (!lane.parked.empty() && is_open(lane) && !congested(lane) && !is_held_up(lane)) {

@@ -240,6 +240,16 @@ class ShardUpstream final : private PeerLinkHandler {
   void refuse(UpstreamRequest& request, std::string_view why);
   void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
+  // Gives the request its number on the lane, and records that its reply is awaited.
+  void put_in_flight(Lane& lane, UpstreamRequest& request);
+  // Returns the message for the request, still without a stamp.
+  CommandMessage message_for(const Lane& lane, const UpstreamRequest& request) const;
+  // Stamps a write or a chained read for a durable shard. A retry keeps its stamp and that stamp's deadline.
+  void stamp_for_log(UpstreamRequest& request, CommandMessage& message);
+  // Tells the shard how long a blocking command has waited already, and stamps it if it takes elements.
+  void prepare_wait(const Lane& lane, UpstreamRequest& request, CommandMessage& message);
+  // Appends the message to the link's output, and leaves its frame open if more commands may join it.
+  static void write_frame(Lane& lane, UpstreamRequest& request, const CommandMessage& message);
   // Who can repeat the reply to a blocking command that is sent on this lane.
   std::uint64_t reply_keeper(const Lane& lane) const;
   // Gives a cache the stamp of a blocking write, and a durable shard the time by which it must arrive. Reports
