@@ -11,7 +11,7 @@
 namespace ringhold::sim {
 
 // The seed decides on the command, and on what else happens: the proxy takes a detour, it also gets new links
-// because the shard's replicas are listed in another order, or it reaches no replica until it has given up.
+// because the shard's first replica changes, or it reaches no replica until it has given up.
 void run_late_copy_drill(SimWorld& world, SimCluster& cluster, FileEditor& editor);
 
 }  // namespace ringhold::sim
