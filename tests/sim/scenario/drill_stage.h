@@ -1,4 +1,4 @@
-// DrillStage: what a directed drill needs in a calm cluster of durable shards. It finds leaders, and has
+// DrillStage: what a directed drill needs in a calm cluster. It finds the leaders of durable shards, and has
 // clients that the drill moves one step at a time. They are closed with this object.
 #pragma once
 

@@ -29,6 +29,7 @@
 #include "tests/sim/scenario/job_facts.h"
 #include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/lost_reply_drill.h"
+#include "tests/sim/scenario/rollback_drill.h"
 #include "tests/sim/scenario/run_checks.h"
 #include "tests/sim/scenario/store_life.h"
 #include "tests/sim/scenario/team.h"
@@ -95,6 +96,9 @@ class Run {
       run_lost_reply_drill(world_, cluster_);
     if (going() && has_calm_stretch()) run_calm_stretch();
     if (going() && plan_.checks_drain) check_drain(world_, cluster_, editor_.wanted());
+    // `everything` shrinks other limits, which would refuse the drill's commands first.
+    if (going() && plan_.replicas == 0 && plan_.proxies > 0 && !everything_)
+      run_rollback_drill(world_, cluster_);
     ends_.stop();
     if (going()) cluster_.stop_all();
     return result();
