@@ -7,8 +7,8 @@
 
 namespace ringhold {
 
-// Accepts the same as parse_uint64, and also whole numbers with a point or an exponent: "3.0", "1e2". Nullopt
-// if it is not a whole number, or too large.
+// Parses "3", and also "3.0" and "1e2", with the precision of a double. Returns nullopt for a fraction, a
+// negative number, and a number from 2^53 on.
 std::optional<std::uint64_t> parse_whole_number(std::string_view text);
 
 }  // namespace ringhold
