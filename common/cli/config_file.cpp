@@ -22,13 +22,8 @@ constexpr std::string_view kBlanks = " \t";
 constexpr std::string_view kNoBreakSpace = "\xC2\xA0";  // what text copied from a web page has between words
 
 std::string_view trimmed(std::string_view text) {
-  for (std::size_t before = text.size() + 1; before != text.size();) {
-    before = text.size();
-    text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-    text.remove_suffix(text.size() - (text.find_last_not_of(kBlanks) + 1));  // npos + 1 is 0
-    if (text.starts_with(kNoBreakSpace)) text.remove_prefix(kNoBreakSpace.size());
-    if (text.ends_with(kNoBreakSpace)) text.remove_suffix(kNoBreakSpace.size());
-  }
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  text.remove_suffix(text.size() - (text.find_last_not_of(kBlanks) + 1));  // npos + 1 is 0
   return text;
 }
 
@@ -36,11 +31,16 @@ std::string_view without_comment(std::string_view text) {
   return trimmed(text.substr(0, text.find('#')));
 }
 
-// "Max_Memory", "--max-memory" and "\"max-memory\"" mean max-memory.
+// A no-break space cannot be seen, so it must not silently become a part of a name or a value.
+Result<void> check_unquoted(std::string_view text) {
+  if (text.find(kNoBreakSpace) == std::string_view::npos) return {};
+  return Error{fmt::format("there is {}", describe_lookalike(kNoBreakSpace))};
+}
+
+// "Max_Memory" and "\"max-memory\"" mean max-memory.
 std::string flag_name(std::string_view key) {
   if (key.size() >= 2 && (key.front() == '"' || key.front() == '\'') && key.back() == key.front())
     key = key.substr(1, key.size() - 2);
-  key.remove_prefix(std::min(key.find_first_not_of('-'), key.size()));
   std::string name = to_lower(key);
   std::replace(name.begin(), name.end(), '_', '-');
   return name;
@@ -73,7 +73,9 @@ Result<std::string> quoted_value(std::string_view text) {
     value += *meant;
   }
   if (at >= text.size()) return Error{fmt::format("the closing {} is missing", quote)};
-  if (const std::string_view rest = without_comment(text.substr(at + 1)); !rest.empty())
+  const std::string_view rest = without_comment(text.substr(at + 1));
+  if (auto good = check_unquoted(rest); !good) return good.error();
+  if (!rest.empty())
     return Error{fmt::format("unexpected '{}' after the closing {}; remove it", printable(rest), quote)};
   return value;
 }
@@ -92,6 +94,7 @@ Result<std::string> read_value(std::string_view text) {
   const std::string_view value = without_comment(text);
   if (const std::string_view what = describe_lookalike(value); !what.empty())
     return Error{fmt::format("the value begins with {}", what)};
+  if (auto good = check_unquoted(value); !good) return good.error();
   // But "[::1]:9443" is an address.
   if (value.starts_with('[') && value.find("]:") == std::string_view::npos)
     return Error{"an option has one value, not a list; write it without [ and ]"};
@@ -109,16 +112,17 @@ Result<std::optional<std::string>> read_lone_name(std::string_view line) {
 
 Result<std::optional<ConfigEntry>> read_line(std::string_view line) {
   line = trimmed(line);
-  if (line.empty() || line.front() == '#' || line.front() == ';') return std::optional<ConfigEntry>();
+  if (line.empty() || line.front() == '#') return std::optional<ConfigEntry>();
+  if (line.front() == ';') return Error{"a comment begins with #, not with ;"};
   if (line.front() == '[') {
-    const std::string_view section = without_comment(line);
-    if (equals_ignore_case(section, "[default]")) return std::optional<ConfigEntry>();
-    return Error{fmt::format("sections are not supported; remove the line {}", printable(section))};
+    return Error{
+        fmt::format("sections are not supported; remove the line {}", printable(without_comment(line)))};
   }
   ConfigEntry entry;
   const std::size_t equals = line.find('=');
   const std::string_view key =
       equals == std::string_view::npos ? without_comment(line) : trimmed(line.substr(0, equals));
+  if (auto good = check_unquoted(key); !good) return good.error();
   if (equals == std::string_view::npos) {
     auto lone = read_lone_name(key);
     if (!lone) return lone.error();
@@ -127,6 +131,9 @@ Result<std::optional<ConfigEntry>> read_line(std::string_view line) {
     if (!value) return Error{fmt::format("{}: {}", printable(key), value.error().message)};
     entry.value = std::move(*value);
   }
+  if (key.starts_with('-'))
+    return Error{fmt::format("'{}' is a flag; in this file, write its name without the leading dashes",
+                             printable(key))};
   entry.name = flag_name(key);
   return std::optional(std::move(entry));
 }

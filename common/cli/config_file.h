@@ -1,7 +1,7 @@
 // Reads the file given by --config: one option per line, NAME = VALUE, in TOML.
 //
-// Beyond TOML, quotes around text are optional, and names may be written with '_' for '-', in capitals, and
-// with the flag's dashes. Sections, lists and multi-line text are errors, because no option needs them.
+// Beyond TOML, quotes around text are optional, and names may be written with '_' for '-' and in capitals.
+// Sections, lists and multi-line text are errors, because no option needs them.
 #pragma once
 
 #include <cstddef>

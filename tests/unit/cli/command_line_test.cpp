@@ -161,7 +161,7 @@ TEST_CASE("command line: a configuration file has the flags' names, and flags wi
 
 TEST_CASE("command line: a configuration file means the same however it was saved and written") {
   const std::string text =
-      "# M\xC3\xBCller\n[default]\naddr = \"127.0.0.1:7001\" # here\nvalue_bytes_max = 64mb\n"
+      "# M\xC3\xBCller\n \t\naddr = \"127.0.0.1:7001\" # here\n  value_bytes_max = 64mb \t\n"
       "Client-Auth = 'OPTIONAL'\n";
   for (const TextEncoding encoding : {TextEncoding::kUtf8, TextEncoding::kUtf16Le, TextEncoding::kUtf16Be}) {
     for (const char* line_end : {"\n", "\r\n", "\r"}) {
@@ -186,7 +186,7 @@ TEST_CASE("command line: values of a configuration file, with and without quotes
   CHECK(key("\"a,b#c.key\"  # comment") == "a,b#c.key");
   CHECK(key(R"("a\"b\\c")") == "a\"b\\c");
   CHECK(key(R"('a\b')") == "a\\b");
-  CHECK(key("\xC2\xA0 k\xC2\xA0") == "k");
+  CHECK(key("'k\xC2\xA0' #\xC2\xA0") == "k\xC2\xA0");
   CHECK(parse_config_text("connections-max = 20_000").flags.connections_max == 20000);
   CHECK(parse_config_text("connections-max = 2e4").flags.connections_max == 20000);
 }
@@ -208,6 +208,12 @@ TEST_CASE("command line: an error of a configuration file names file, line and c
       {"key = \"M\xFCller\"", "line 1: 'M\\xfcller' is not UTF-8"},
       {"key = a\nKey = b", "line 2: 'key' is set twice (first on line 1)"},
       {"[proxy]\nkey = a", "line 1: sections are not supported; remove the line [proxy]"},
+      {"[default]", "line 1: sections are not supported; remove the line [default]"},
+      {"; key = a", "line 1: a comment begins with #, not with ;"},
+      {"--key = a", "line 1: '--key' is a flag; in this file, write its name without the leading dashes"},
+      {"key\xC2\xA0= a", "line 1: there is a no-break space; write an ordinary one"},
+      {"key = a\xC2\xA0", "line 1: key: there is a no-break space"},
+      {"key = 'a'\xC2\xA0# b", "line 1: key: there is a no-break space"},
       {"key", "line 1: 'key' has no value; write key = VALUE"},
       {"key: a", "line 1: 'key: a' has no '='; write NAME = VALUE"},
       {"--key a", "line 1: '--key a' has no '='"},
