@@ -19,7 +19,7 @@ list(TRANSFORM library_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(layer_sources
   client/connection/connection client/connection/tcp_connect client/connection/tls_connection
   common/base/byte_buffer common/base/check common/base/ids common/base/json_text common/base/large_bytes
-  common/base/sha256 common/base/text common/base/text_file
+  common/base/sha256 common/base/text common/base/text_file common/base/utf8
   common/command/command_table common/command/lookup_error common/command/absent_commands common/command/foreign_types
   # The rows of the table name their parsers.
   common/command/bit_options common/command/command_arguments common/command/effects common/command/envelopes

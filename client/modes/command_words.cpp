@@ -4,10 +4,10 @@
 
 #include "client/modes/events_mode.h"
 #include "client/text/redis_cli_options.h"
-#include "client/text/server_url.h"
 #include "client/text/subcommand_help.h"
 #include "client/text/transfer_words.h"
 #include "common/base/text.h"
+#include "common/reactor/redis_url.h"
 
 namespace ringhold::client {
 

@@ -17,13 +17,13 @@
 #include "client/text/failed_reply.h"
 #include "client/text/help_view.h"
 #include "client/text/reply_pairs.h"
-#include "client/text/server_url.h"
 #include "client/text/subcommand_help.h"
 #include "client/text/text_table.h"
 #include "client/text/typed_command.h"
 #include "common/base/text.h"
 #include "common/base/wrapping.h"
 #include "common/command/command_table.h"
+#include "common/reactor/redis_url.h"
 
 namespace ringhold::client {
 
@@ -212,9 +212,9 @@ class Interactive {
     const std::string text = args.size() == 3 ? args[1] + ":" + args[2] : args.size() == 2 ? args[1] : "";
     ConnectionOptions to = connection_.session().connection;
     if (is_server_url(text)) {
-      const auto url = parse_server_url(text);
+      const auto url = parse_server_url(text, to.address);
       if (!url) return refuse(args[0], url.error().message);
-      to.address = url->address_or(to.address);
+      to.address = url->addresses.front();
       to.database = url->database.value_or(0);
       if (url->password)
         to.credentials = Credentials{url->user.empty() ? "default" : url->user, *url->password};

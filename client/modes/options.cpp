@@ -16,7 +16,6 @@
 #include "client/modes/transfer_mode.h"
 #include "client/text/environment.h"
 #include "client/text/redis_cli_options.h"
-#include "client/text/server_url.h"
 #include "client/text/subcommand_help.h"
 #include "client/text/transfer_words.h"
 #include "common/base/log.h"
@@ -24,6 +23,7 @@
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/command/command_table.h"
+#include "common/reactor/redis_url.h"
 
 namespace ringhold::client {
 
@@ -242,7 +242,7 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
 Result<void> apply_url(const std::vector<std::string>& all, const CommandWords& words, UnparsedOptions& texts,
                        ClientOptions& options) {
   if (texts.url.empty()) return {};
-  const auto url = parse_server_url(texts.url);
+  const auto url = parse_server_url(texts.url, {"", 0});
   if (!url) return Error{"-u: " + url.error().message};
   if (words.is_open_tunnel() && (url->password || url->database))
     return Error{
@@ -255,8 +255,9 @@ Result<void> apply_url(const std::vector<std::string>& all, const CommandWords& 
   const auto counts = [&all](std::initializer_list<std::string_view> rivals) {
     return find_last_option(all, rivals) <= find_last_option(all, {"-u", "--url"});
   };
-  if (!url->host.empty() && counts({"--addr", "--host"})) texts.host = url->host;
-  if (url->port && counts({"--addr", "--port", "-p"})) texts.port = std::to_string(*url->port);
+  const Address& address = url->addresses.front();
+  if (!address.host.empty() && counts({"--addr", "--host"})) texts.host = address.host;
+  if (address.port != 0 && counts({"--addr", "--port", "-p"})) texts.port = std::to_string(address.port);
   if (!url->user.empty() && counts({"--user"})) options.user = url->user;
   if (url->database && counts({"--database", "-n"})) options.database = *url->database;
   if (url->password && counts({"--pass", "-a", "--password-file"})) {

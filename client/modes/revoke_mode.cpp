@@ -15,7 +15,9 @@ namespace {
 Result<std::string> key_hash_of_file(const std::string& path) {
   const Result<std::string> bytes = read_whole_input(path);
   if (!bytes) return bytes.error();
-  const auto certificates = parse_certificates(as_plain_pem(*bytes), path);
+  const Result<std::string> pem = as_plain_pem(*bytes, path);
+  if (!pem) return pem.error();
+  const auto certificates = parse_certificates(*pem, path);
   if (!certificates) return certificates.error();
   X509* first = certificates->front().get();
   if (certificate_role(first) == Role::kNode || X509_check_ca(first) != 0)

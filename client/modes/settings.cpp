@@ -9,8 +9,8 @@
 #include <system_error>
 
 #include "client/text/environment.h"
-#include "client/text/server_url.h"
 #include "common/reactor/address.h"
+#include "common/reactor/redis_url.h"
 
 namespace ringhold::client {
 

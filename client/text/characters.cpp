@@ -6,7 +6,7 @@
 #include <cwchar>
 #include <cwctype>
 
-#include "common/base/json_text.h"
+#include "common/base/utf8.h"
 
 namespace ringhold::client {
 
@@ -26,11 +26,7 @@ CodePoint first_code_point(std::string_view text) {
   const auto first = static_cast<unsigned char>(text.front());
   const std::size_t bytes = utf8_sequence_length(text);
   if (bytes == 0) return {.value = first};
-  // The first byte of a sequence begins with one set bit for each byte, followed by a zero bit.
-  char32_t value = bytes == 1 ? first : first & (0x7fU >> bytes);
-  for (std::size_t i = 1; i < bytes; ++i)
-    value = (value << 6U) | (static_cast<unsigned char>(text[i]) & 0x3fU);
-  return {.value = value, .bytes = bytes, .valid = true};
+  return {.value = decode_utf8(text.substr(0, bytes)), .bytes = bytes, .valid = true};
 }
 
 bool is_shown(char32_t c) {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/base/json_text.h"
+#include "common/base/utf8.h"
 
 namespace ringhold::client {
 

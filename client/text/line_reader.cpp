@@ -15,7 +15,7 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr std::string_view kMark = "\xEF\xBB\xBF";
+constexpr std::string_view kMark = byte_order_mark(TextEncoding::kUtf8);
 
 // Returns the end of the first command in `segment`: the first '\r' outside quotes that is not the last byte,
 // or else the end of `segment`. The quoting rules are those of split_arguments().

@@ -1,8 +1,8 @@
 // LineReader: reads lines from a file descriptor. It buffers only one line and the data of one read.
 //
-// The input may come from any editor or shell. UTF-16 is converted to UTF-8, byte-order marks are removed,
-// and a lone '\r' ends a line. Inside quotes, a '\r' is data. Bytes that are not valid UTF-8 are kept
-// unchanged.
+// The input may come from any editor or shell. UTF-16 with a byte-order mark is converted to UTF-8, marks are
+// removed, and a lone '\r' ends a line. Inside quotes, a '\r' is data. All other bytes are kept unchanged,
+// also zero bytes.
 #pragma once
 
 #include <cstdint>

@@ -38,11 +38,8 @@ bool has_password_option(std::span<const std::string> args) {
 // Command names are ASCII. If the name contains a character that comes from a wrong encoding or from copying
 // formatted text, describes that character. Otherwise returns an empty string.
 std::string describe_bad_name(std::string_view name) {
-  if (name.find('\0') != std::string_view::npos) {
-    return "a zero byte in the command's name: this line is in another encoding than the first; save the "
-           "file as "
-           "UTF-8";
-  }
+  if (name.find('\0') != std::string_view::npos)
+    return fmt::format("a zero byte in the command's name: {}", kZeroByteCause);
   constexpr std::size_t kNameBytesMax = 64;  // Anything longer is data, not a name.
   for (std::size_t at = 0; at < std::min(name.size(), kNameBytesMax); ++at) {
     if (const std::string_view what = describe_lookalike(name.substr(at)); !what.empty())

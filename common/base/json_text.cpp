@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/utf8.h"
+
 namespace ringhold {
 
 namespace {
@@ -12,41 +14,7 @@ unsigned byte_at(std::string_view bytes, std::size_t i) {
   return static_cast<unsigned char>(bytes[i]);
 }
 
-// The length of the UTF-8 sequence at `i`, 0 if there is none.
-std::size_t sequence_length(std::string_view bytes, std::size_t i) {
-  const unsigned lead = byte_at(bytes, i);
-  if (lead < 0x80) return 1;
-  const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  if (lead < 0xc2 || lead > 0xf4 || i + length > bytes.size()) return 0;
-  for (std::size_t k = 1; k < length; ++k) {
-    if ((byte_at(bytes, i + k) & 0xc0U) != 0x80U) return 0;
-  }
-  const unsigned second = byte_at(bytes, i + 1);
-  const bool overlong = (lead == 0xe0 && second < 0xa0) || (lead == 0xf0 && second < 0x90);
-  const bool surrogate = lead == 0xed && second >= 0xa0;
-  const bool too_large = lead == 0xf4 && second >= 0x90;
-  return overlong || surrogate || too_large ? 0 : length;
-}
-
 }  // namespace
-
-std::size_t utf8_sequence_length(std::string_view bytes) {
-  return sequence_length(bytes, 0);
-}
-
-std::size_t utf8_prefix(std::string_view bytes) {
-  std::size_t i = 0;
-  while (i < bytes.size()) {
-    const std::size_t length = sequence_length(bytes, i);
-    if (length == 0) break;
-    i += length;
-  }
-  return i;
-}
-
-bool is_utf8(std::string_view bytes) {
-  return utf8_prefix(bytes) == bytes.size();
-}
 
 std::string base64(std::string_view bytes) {
   std::string out;

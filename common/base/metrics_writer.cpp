@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cmath>
 
-#include "common/base/json_text.h"
+#include "common/base/utf8.h"
 
 namespace ringhold {
 

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <limits>
 
-#include "common/base/json_text.h"
+#include "common/base/utf8.h"
 
 namespace ringhold {
 

@@ -2,65 +2,47 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdint>
-#include <optional>
+#include <cwchar>
+#include <locale>
 #include <utility>
 
-#include "common/base/json_text.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 
 namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kMark = "\xEF\xBB\xBF";
-constexpr std::string_view kMarkLe = "\xFF\xFE";
-constexpr std::string_view kMarkBe = "\xFE\xFF";
-constexpr char32_t kHighSurrogates = 0xD800;
-constexpr char32_t kLowSurrogates = 0xDC00;
-constexpr char32_t kSurrogatesEnd = 0xE000;
+constexpr std::string_view kMark = byte_order_mark(TextEncoding::kUtf8);
 
-void append_utf8(std::string& out, char32_t character) {
-  const auto put = [&out](char32_t byte) { out.push_back(static_cast<char>(byte)); };
-  const auto put_rest = [&](int shift) { put(0x80U | (character >> shift & 0x3FU)); };
-  if (character < 0x80) return put(character);
-  if (character < 0x800) {
-    put(0xC0U | character >> 6U);
-    return put_rest(0);
+// The standard library converts between UTF-16 and UTF-8. Unlike iconv, it loads no module at run time.
+using Utf16Codec = std::codecvt<char16_t, char8_t, std::mbstate_t>;
+
+const Utf16Codec& utf16_codec() {
+  return std::use_facet<Utf16Codec>(std::locale::classic());
+}
+
+// Leaves out an odd last byte.
+std::u16string utf16_units(std::string_view bytes, TextEncoding encoding) {
+  std::u16string units;
+  for (; bytes.size() >= 2; bytes.remove_prefix(2)) {
+    const auto first = static_cast<unsigned char>(bytes[0]);
+    const auto second = static_cast<unsigned char>(bytes[1]);
+    units += static_cast<char16_t>(encoding == TextEncoding::kUtf16Le ? second << 8U | first
+                                                                      : first << 8U | second);
   }
-  if (character < 0x10000) {
-    put(0xE0U | character >> 12U);
-  } else {
-    put(0xF0U | character >> 18U);
-    put_rest(12);
+  return units;
+}
+
+std::string utf16_bytes(std::u16string_view units, TextEncoding encoding) {
+  std::string bytes;
+  for (const char16_t unit : units) {
+    const char low = static_cast<char>(unit & 0xFFU);
+    const char high = static_cast<char>(unit >> 8U);
+    bytes += encoding == TextEncoding::kUtf16Le ? low : high;
+    bytes += encoding == TextEncoding::kUtf16Le ? high : low;
   }
-  put_rest(6);
-  put_rest(0);
-}
-
-char32_t unit_at(std::string_view bytes, std::size_t i, TextEncoding encoding) {
-  const auto first = static_cast<unsigned char>(bytes[i]);
-  const auto second = static_cast<unsigned char>(bytes[i + 1]);
-  return encoding == TextEncoding::kUtf16Le ? static_cast<char32_t>(second << 8U | first)
-                                            : static_cast<char32_t>(first << 8U | second);
-}
-
-void append_unit(std::string& out, char32_t unit, TextEncoding encoding) {
-  const char low = static_cast<char>(unit & 0xFFU);
-  const char high = static_cast<char>(unit >> 8U);
-  out.push_back(encoding == TextEncoding::kUtf16Le ? low : high);
-  out.push_back(encoding == TextEncoding::kUtf16Le ? high : low);
-}
-
-// The character at `at`, which moves behind it. Precondition: is_utf8(text).
-char32_t next_character(std::string_view text, std::size_t& at) {
-  const auto lead = static_cast<unsigned char>(text[at++]);
-  if (lead < 0x80) return lead;
-  const int rest = lead >= 0xF0 ? 3 : lead >= 0xE0 ? 2 : 1;
-  char32_t character = lead & (0x3FU >> rest);
-  for (int i = 0; i < rest; ++i)
-    character = character << 6U | (static_cast<unsigned char>(text[at++]) & 0x3FU);
-  return character;
+  return bytes;
 }
 
 std::size_t line_of(std::string_view text, std::size_t at) {
@@ -114,7 +96,7 @@ Result<void> TextDecoder::decode(std::string_view bytes, std::string& out) {
     return {};
   }
   held_ += bytes;
-  if (!is_known_) detect(/*is_all=*/false);
+  if (!is_known_) read_mark();
   if (!is_known_) return {};
   if (form_.encoding != TextEncoding::kUtf8) return decode_utf16(out);
   out += std::exchange(held_, {});
@@ -122,7 +104,6 @@ Result<void> TextDecoder::decode(std::string_view bytes, std::string& out) {
 }
 
 Result<void> TextDecoder::finish(std::string& out) {
-  if (!is_known_) detect(/*is_all=*/true);
   if (form_.encoding == TextEncoding::kUtf8) {
     out += std::exchange(held_, {});
     return {};
@@ -132,44 +113,32 @@ Result<void> TextDecoder::finish(std::string& out) {
   return Error{"the text is in UTF-16 and ends within a character; save the file as UTF-8"};
 }
 
-// Marks go with this.
-void TextDecoder::detect(bool is_all) {
-  const std::string_view held = held_;
-  const auto take = [this](TextEncoding encoding, std::size_t mark_bytes) {
-    form_.encoding = encoding;
-    form_.has_mark = mark_bytes > 0;
-    is_known_ = true;
-    held_.erase(0, mark_bytes);
-  };
-  if (!is_all && (held.size() < 2 || (held.size() < kMark.size() && kMark.starts_with(held)))) return;
-  if (held.starts_with(kMark)) return take(TextEncoding::kUtf8, kMark.size());
-  if (held.starts_with(kMarkLe)) return take(TextEncoding::kUtf16Le, kMarkLe.size());
-  if (held.starts_with(kMarkBe)) return take(TextEncoding::kUtf16Be, kMarkBe.size());
-  const bool has_pair = held.size() >= 2;
-  if (has_pair && held[0] != '\0' && held[1] == '\0') return take(TextEncoding::kUtf16Le, 0);
-  if (has_pair && held[0] == '\0' && held[1] != '\0') return take(TextEncoding::kUtf16Be, 0);
-  take(TextEncoding::kUtf8, 0);
+// Removes the mark. The encoding stays unknown while the bytes so far are only the beginning of a mark.
+void TextDecoder::read_mark() {
+  for (const TextEncoding encoding : {TextEncoding::kUtf8, TextEncoding::kUtf16Le, TextEncoding::kUtf16Be}) {
+    const std::string_view mark = byte_order_mark(encoding);
+    if (held_.starts_with(mark)) {
+      form_ = {.encoding = encoding, .has_mark = true};
+      held_.erase(0, mark.size());
+      break;
+    }
+    if (mark.starts_with(held_)) return;
+  }
+  is_known_ = true;
 }
 
 Result<void> TextDecoder::decode_utf16(std::string& out) {
-  std::size_t at = 0;
-  while (at + 2 <= held_.size()) {
-    char32_t character = unit_at(held_, at, form_.encoding);
-    std::size_t bytes = 2;
-    if (character >= kHighSurrogates && character < kSurrogatesEnd) {
-      if (character < kLowSurrogates && at + 4 > held_.size()) break;
-      const char32_t low = character < kLowSurrogates ? unit_at(held_, at + 2, form_.encoding) : 0;
-      if (low < kLowSurrogates || low >= kSurrogatesEnd) {
-        return Error{"the text looks like UTF-16, but is damaged here; save the file as UTF-8"};
-      }
-      character = 0x10000 + ((character - kHighSurrogates) << 10U) + (low - kLowSurrogates);
-      bytes = 4;
-    }
-    append_utf8(out, character);
-    at += bytes;
-  }
-  held_.erase(0, at);
-  return {};
+  const std::u16string units = utf16_units(held_, form_.encoding);
+  std::u8string text(3 * units.size(), u8'\0');
+  std::mbstate_t state{};
+  const char16_t* read_end = nullptr;
+  char8_t* written_end = nullptr;
+  const auto result = utf16_codec().out(state, units.data(), units.data() + units.size(), read_end,
+                                        text.data(), text.data() + text.size(), written_end);
+  out.append(text.data(), written_end);
+  held_.erase(0, 2 * static_cast<std::size_t>(read_end - units.data()));
+  if (result != Utf16Codec::error) return {};
+  return Error{"the text looks like UTF-16, but is damaged here; save the file as UTF-8"};
 }
 
 Result<TextFile> read_text(std::string_view bytes) {
@@ -181,9 +150,7 @@ Result<TextFile> read_text(std::string_view bytes) {
   file.form.line_end = first_line_end(text);
   if (!decoded) return error_at(line_of(file.text, file.text.size()), "{}", decoded.error().message);
   if (const std::size_t zero = file.text.find('\0'); zero != std::string::npos) {
-    return error_at(line_of(file.text, zero),
-                    "there is a zero byte: this is not a text file, or a part of it is in another encoding; "
-                    "save it as UTF-8");
+    return error_at(line_of(file.text, zero), "there is a zero byte: {}", kZeroByteCause);
   }
   return file;
 }
@@ -191,18 +158,16 @@ Result<TextFile> read_text(std::string_view bytes) {
 std::string write_text(std::string_view text, const TextForm& form) {
   std::string lines;
   for (const char c : text) c == '\n' ? lines.append(form.line_end) : lines.append(1, c);
-  if (form.encoding == TextEncoding::kUtf8) return (form.has_mark ? std::string(kMark) : "") + lines;
-  std::string out(!form.has_mark ? "" : form.encoding == TextEncoding::kUtf16Le ? kMarkLe : kMarkBe);
-  for (std::size_t at = 0; at < lines.size();) {
-    const char32_t character = next_character(lines, at);
-    if (character < 0x10000) {
-      append_unit(out, character, form.encoding);
-      continue;
-    }
-    append_unit(out, kHighSurrogates + ((character - 0x10000) >> 10U), form.encoding);
-    append_unit(out, kLowSurrogates + ((character - 0x10000) & 0x3FFU), form.encoding);
-  }
-  return out;
+  if (form.has_mark) lines.insert(0, kMark);
+  if (form.encoding == TextEncoding::kUtf8 || !is_utf8(lines)) return lines;
+  const std::u8string utf8(lines.begin(), lines.end());
+  std::u16string units(utf8.size(), u'\0');
+  std::mbstate_t state{};
+  const char8_t* read_end = nullptr;
+  char16_t* written_end = nullptr;
+  utf16_codec().in(state, utf8.data(), utf8.data() + utf8.size(), read_end, units.data(),
+                   units.data() + units.size(), written_end);
+  return utf16_bytes({units.data(), written_end}, form.encoding);
 }
 
 Result<void> check_utf8(std::string_view text, std::size_t first_line) {
@@ -241,10 +206,8 @@ std::string_view describe_lookalike(std::string_view text) {
     if (text.starts_with(known.character)) return known.description;
   }
   // U+FF01 to U+FF5E are ASCII's characters as East Asian input methods write them.
-  const bool is_wide = text.size() >= 3 && (text.starts_with("\xEF\xBC") || text.starts_with("\xEF\xBD")) &&
-                       is_utf8(text.substr(0, 3));
-  std::size_t at = 0;
-  const char32_t character = is_wide ? next_character(text, at) : 0;
+  const bool has_three_bytes = !text.empty() && utf8_sequence_length(text) == 3;
+  const char32_t character = has_three_bytes ? decode_utf8(text.substr(0, 3)) : 0;
   return character >= 0xFF01 && character <= 0xFF5E ? "a full-width character; write the ordinary one" : "";
 }
 

@@ -1,10 +1,8 @@
 // Reads text files that people write: settings, passwords, commands. Editors, shells and spreadsheets save
 // text in different encodings; this converts it to UTF-8 with '\n' as line end.
 //
-// It accepts UTF-8 with or without a byte-order mark, and UTF-16 in both byte orders, as written by Notepad
-// and PowerShell. UTF-16 is recognised by its mark, or by a zero byte next to the first character. Text in a
-// code page is returned unchanged, because the code page is unknown: use check_utf8 to get an error for a
-// value.
+// Only a byte-order mark selects an encoding. Notepad and PowerShell write one in front of UTF-16. Everything
+// without a mark is returned unchanged, also text in a code page: use check_utf8 to get an error for a value.
 #pragma once
 
 #include <fmt/format.h>
@@ -18,6 +16,15 @@
 namespace ringhold {
 
 enum class TextEncoding { kUtf8, kUtf16Le, kUtf16Be };
+
+constexpr std::string_view byte_order_mark(TextEncoding encoding) {
+  if (encoding == TextEncoding::kUtf8) return "\xEF\xBB\xBF";
+  return encoding == TextEncoding::kUtf16Le ? "\xFF\xFE" : "\xFE\xFF";
+}
+
+// The end of every error about a zero byte in text.
+inline constexpr std::string_view kZeroByteCause =
+    "this is UTF-16 without a byte-order mark, or is not text; save the file as UTF-8";
 
 // The form in which a file was saved, so that it can be written again in the same form.
 struct TextForm {
@@ -42,7 +49,7 @@ Error error_at(std::size_t line, fmt::format_string<Args...> format, Args&&... a
 // is never part of a text, and damaged UTF-16. Byte-order marks are removed at the beginning of every line,
 // where they remain if files are concatenated.
 Result<TextFile> read_text(std::string_view bytes);
-// The reverse. Precondition: `text` is UTF-8 whose lines end with '\n'.
+// The reverse, for text whose lines end with '\n'. Text that is not valid UTF-8 is not converted to UTF-16.
 std::string write_text(std::string_view text, const TextForm& form);
 
 // An error with the line, the word, and what to do, if `text` is not UTF-8. `first_line` is the number of its
@@ -56,7 +63,7 @@ std::string_view describe_lookalike(std::string_view text);
 // Decodes text that arrives in pieces, for instance from a pipe.
 class TextDecoder {
  public:
-  // Appends decoded text to `out`. The first bytes are kept until they determine the encoding.
+  // Appends decoded text to `out`. The first bytes are kept while they may be the beginning of a mark.
   Result<void> decode(std::string_view bytes, std::string& out);
   // The end of the text: appends what is left.
   Result<void> finish(std::string& out);
@@ -67,7 +74,7 @@ class TextDecoder {
   const TextForm& form() const { return form_; }
 
  private:
-  void detect(bool is_all);
+  void read_mark();
   Result<void> decode_utf16(std::string& out);
 
   TextForm form_;

@@ -13,12 +13,12 @@
 #include <cstring>
 #include <span>
 
-#include "common/base/json_text.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/base/password_text.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
+#include "common/base/utf8.h"
 
 namespace ringhold {
 
@@ -54,7 +54,7 @@ Result<std::string> read_first_line(int fd) {
   return line;
 }
 
-// Like read_first_line(), but detects the text's encoding and converts it to UTF-8. It reads no byte beyond
+// Like read_first_line(), but converts the text to UTF-8 by its byte-order mark. It reads no byte beyond
 // the line, because commands may follow in the same pipe.
 Result<std::string> read_saved_line(int fd) {
   TextDecoder decoder;
@@ -72,7 +72,7 @@ Result<std::string> read_saved_line(int fd) {
   if (!decoded) return decoded.error();
   text.resize(std::min(text.find_first_of("\r\n"), text.size()));
   if (text.find('\0') != std::string::npos)
-    return Error{"there is a zero byte in its first line: this is no text"};
+    return Error{fmt::format("there is a zero byte in its first line: {}", kZeroByteCause)};
   if (!is_utf8(text)) {
     return Error{
         "its first line is not in UTF-8, and nothing says which code page it is in; save the file as UTF-8"};

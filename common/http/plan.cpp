@@ -7,6 +7,7 @@
 
 #include "common/base/database.h"
 #include "common/base/linear_search.h"
+#include "common/base/percent_encoding.h"
 #include "common/base/text.h"
 #include "common/http/byte_range.h"
 #include "common/http/etag.h"

@@ -8,6 +8,7 @@
 #include "common/base/json_text.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "common/http/response.h"
 #include "common/resp/error_kinds.h"
 #include "common/resp/reply_element.h"

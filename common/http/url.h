@@ -10,9 +10,6 @@
 
 namespace ringhold {
 
-// %XX becomes the byte; everything else stays as it is ('+' too). Any byte may come out, NUL included.
-Result<std::string> percent_decoded(std::string_view text);
-
 struct HttpTarget {
   std::string_view path;                                     // as sent, still encoded
   std::vector<std::pair<std::string, std::string>> queries;  // decoded, in the order sent

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/json_text.h"
+#include "common/base/utf8.h"
 #include "common/json/limits.h"
 #include "common/json/number.h"
 #include "common/json/text.h"
@@ -53,10 +53,8 @@ std::optional<std::uint32_t> code_unit_at(std::string_view text, std::size_t at)
 
 void append_code_point(std::string& out, std::uint32_t code) {
   if (code < 0x80) return append_escaped(out, static_cast<char>(code));
-  const unsigned more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>(0xFF80U >> more | code >> (6 * more));
-  for (unsigned left = more; left > 0; --left)
-    out += static_cast<char>(0x80U | (code >> (6 * (left - 1)) & 0x3FU));
+  const Utf8Sequence sequence = encode_utf8(code);
+  for (const char byte : sequence.view()) out += byte;
 }
 
 // Detects objects that may contain a name twice. It keeps the hashes of the names in all objects that are

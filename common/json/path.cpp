@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "common/base/json_text.h"
+#include "common/base/utf8.h"
 #include "common/json/canonical.h"
 #include "common/json/limits.h"
 #include "common/json/text.h"

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/json_text.h"
 #include "common/base/password_text.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
+#include "common/base/utf8.h"
 
 namespace ringhold {
 namespace {

@@ -8,9 +8,9 @@
 
 namespace ringhold {
 
-std::string as_plain_pem(std::string bytes) {
+Result<std::string> as_plain_pem(std::string_view bytes, std::string_view path) {
   const auto file = read_text(bytes);
-  if (!file) return bytes;
+  if (!file) return Error{std::string(path) + ": " + file.error().message};
   std::string pem;
   for (std::string_view rest = file->text; !rest.empty();) {
     std::string_view line = take_line(rest);

@@ -77,7 +77,9 @@ Result<TlsMaterial> read_pem_files(const TlsOptions& options, Issuer issuer) {
           "certificate, openssl pkey -inform der -in FILE for a key, openssl pkcs12 -nodes -in FILE for both",
           *path)};
     }
-    *content = as_plain_pem(std::move(*read));
+    Result<std::string> pem = as_plain_pem(*read, *path);
+    if (!pem) return pem.error();
+    *content = std::move(*pem);
   }
   return material;
 }

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "common/base/utf8.h"
 #include "dataserver/lua/character_class.h"
 
 namespace ringhold::lua {
@@ -131,18 +132,9 @@ bool JsonTokenizer::take_code_point() {
     code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
     size = 12;
   }
-  add_utf8(static_cast<unsigned>(code));
+  decoded_.append(encode_utf8(static_cast<char32_t>(code)).view());
   at_ += size;
   return true;
-}
-
-void JsonTokenizer::add_utf8(unsigned code) {
-  const auto last = [code](int shift) { return static_cast<char>(0x80 | ((code >> shift) & 0x3f)); };
-  const auto first = [code](unsigned mark, int shift) { return static_cast<char>(mark | (code >> shift)); };
-  if (code < 0x80) return add_bytes({first(0, 0)});
-  if (code < 0x800) return add_bytes({first(0xc0, 6), last(0)});
-  if (code < 0x10000) return add_bytes({first(0xe0, 12), last(6), last(0)});
-  add_bytes({first(0xf0, 18), last(12), last(6), last(0)});
 }
 
 }  // namespace ringhold::lua

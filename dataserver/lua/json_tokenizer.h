@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <initializer_list>
 #include <string_view>
 
 #include "dataserver/lua/lua_api.h"
@@ -59,8 +58,6 @@ class JsonTokenizer {
   void take_string();
   const char* take_escaped();
   bool take_code_point();
-  void add_utf8(unsigned code);
-  void add_bytes(std::initializer_list<char> bytes) { decoded_.append({bytes.begin(), bytes.size()}); }
 
   const char* const text_;
   const char* at_;

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "common/base/check.h"
-#include "common/base/json_text.h"
 #include "common/base/text_file.h"
+#include "common/base/utf8.h"
 #include "common/cli/config_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -15,9 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto file = read_text(bytes);
   if (file && is_utf8(file->text)) {
     const auto again = read_text(write_text(file->text, file->form));
-    // An empty text and one of a single character have nothing by which UTF-16 without a mark could be told.
-    INVARIANT(again.ok() || !file->form.has_mark);
-    INVARIANT(!again.ok() || !file->form.has_mark || again->text == file->text);
+    INVARIANT(again.ok() && again->text == file->text);
   }
   const auto entries = parse_config(bytes);
   if (!entries) {

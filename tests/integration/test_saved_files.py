@@ -61,6 +61,33 @@ def servers_json(form):
     router.stop()
 
 
+@case(variants={"little_endian": "utf-16-le", "big_endian": "utf-16-be"})
+def utf16_without_a_mark_is_refused(encoding):
+    folder = workspace.new_folder("unmarked")
+    certs = certificates.good()
+    cause = "UTF-16 without a byte-order mark"
+    common = [*certs.server_flags(), "--addr", f"127.0.0.1:{workspace.free_port()}"]
+    cache = [workspace.DATASERVER, *common, "--no-backup"]
+    for command, text in (
+        ([*cache, "--config"], "max-memory = 64mb\n"),
+        ([*cache, "--password-file"], "default:client:secret\n"),
+        ([*cache, "--acl-file"], "user default on nopass ~* &* +@all\n"),
+        ([*cache, "--ca"], Path(certs.ca).read_text()),
+        ([workspace.PROXY, *common, "--servers"], '[{"addr": "127.0.0.1:1"}]\n'),
+    ):
+        path = save(folder, "file", text.encode(encoding))
+        result = run([*command, path])
+        assert result.returncode in (1, 2) and str(path) in result.stderr and cause in result.stderr, result
+    with standalone() as server:
+        for option, text in (("--password-file", "secret\n"), ("--eval", "return 1\n")):
+            result = server.ringhold(option, save(folder, "file", text.encode(encoding)))
+            assert result.returncode in (1, 2) and cause in result.stderr, result
+        result = server.ringhold(input="SET a 1\nSET b 2\n".encode(encoding))
+        assert result.returncode == 1 and cause.encode() in result.stderr, result
+        with server.redis() as client:
+            assert client.dbsize() == 0
+
+
 @case()
 def a_line_in_another_encoding():
     """PowerShell's >> adds UTF-16 to a file in UTF-8."""

@@ -8,27 +8,11 @@
 #include <string_view>
 #include <vector>
 
+#include "common/reactor/redis_url.h"
 #include "transfer/load/job_choice.h"
 #include "transfer/load/load_source.h"
 
 namespace ringhold::transfer {
-
-// A parsed URL of one of these forms:
-// - redis://[[USER:]PASSWORD@]HOST[:PORT], or rediss://... for TLS
-// - redis+sentinel://HOST[:PORT][,HOST[:PORT]...]/NAME, or rediss+sentinel://... for TLS
-struct RedisUrl {
-  std::string text;  // The URL without its user and password.
-  bool with_tls = false;
-  std::vector<Address> addresses;          // One address, or the addresses of the sentinels.
-  std::string sentinel_name;               // The master's name, or empty if there is no Sentinel.
-  std::optional<SourceDatabase> database;  // The 3 in redis://HOST/3.
-  std::string user;
-  std::optional<std::string> password;
-  bool has_lone_password = false;  // True for redis://PASSWORD@HOST, which has no colon.
-};
-bool is_redis_url(std::string_view text);
-// Parses the URL of a Redis. Errors never contain the password.
-Result<RedisUrl> parse_redis_url(std::string_view text);
 
 struct RedisSourceOptions {
   RedisUrl url;  // Its user and password are the effective ones, after applying the options.

@@ -36,13 +36,15 @@ std::string undecoded_secret(const std::string& bytes) {
 
 // Returns the file's content as normalised UTF-8 text, or nullopt if the file is not text.
 std::optional<std::string> decoded_secret(const std::string& bytes) {
-  const Result<TextFile> file = read_text(bytes);
-  if (!file || !check_utf8(file->text)) return std::nullopt;
-  // Random bytes that begin with a zero often look like UTF-16, so a guessed encoding is accepted only for
-  // ASCII text.
-  const bool is_guess = file->form.encoding != TextEncoding::kUtf8 && !file->form.has_mark;
-  if (is_guess && !is_ascii_secret(file->text)) return std::nullopt;
-  return trimmed_secret(file->text);
+  if (const Result<TextFile> file = read_text(bytes))
+    return check_utf8(file->text) ? std::optional(trimmed_secret(file->text)) : std::nullopt;
+  // Existing archives depend on this rule: if the bytes are ASCII characters in UTF-16 without a mark, those
+  // characters are the secret.
+  for (const TextEncoding encoding : {TextEncoding::kUtf16Le, TextEncoding::kUtf16Be}) {
+    const Result<TextFile> file = read_text(std::string(byte_order_mark(encoding)) + bytes);
+    if (file && is_ascii_secret(file->text)) return trimmed_secret(file->text);
+  }
+  return std::nullopt;
 }
 
 void add_saved_forms(const std::string& text, ArchiveSecrets& secrets) {

@@ -133,7 +133,9 @@ Result<std::string> CredentialKeeper::read_token(const S3Role& role) const {
       role.token_file.empty() ? role.token
                               : tasks_.world().disk.read_file(role.token_file, limits::kCredentialBytesMax);
   if (!token) return token;
-  if (Result<TextFile> file = read_text(*token)) *token = std::move(file->text);
+  Result<TextFile> file = read_text(*token);
+  if (!file) return Error{"the token cannot be read: " + file.error().message};
+  *token = std::move(file->text);
   token->resize(token->find_last_not_of(" \t\r\n") + 1);
   if (!check_credentials({.token = *token}))
     return Error{"the token has a character that is not printable ASCII"};

@@ -217,8 +217,9 @@ Result<void> prepare_ca_file(Disk& disk, S3Place& place) {
   if (place.ca_file.empty()) return {};
   const Result<std::string> bytes = disk.read_file(place.ca_file, kBundleBytesMax);
   if (!bytes) return Error{fmt::format("cannot read the CAs for S3: {}", bytes.error().message)};
-  if (std::string pem = as_plain_pem(*bytes); !pem.starts_with(*bytes))
-    place.ca_pem = std::make_shared<const std::string>(std::move(pem));
+  Result<std::string> pem = as_plain_pem(*bytes, place.ca_file);
+  if (!pem) return Error{fmt::format("cannot read the CAs for S3: {}", pem.error().message)};
+  if (!pem->starts_with(*bytes)) place.ca_pem = std::make_shared<const std::string>(std::move(*pem));
   return {};
 }
 

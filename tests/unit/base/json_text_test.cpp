@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "common/base/utf8.h"
+
 namespace ringhold {
 namespace {
 

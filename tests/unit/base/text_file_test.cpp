@@ -26,17 +26,31 @@ std::string error_of(std::string_view bytes) {
   return file.error().message;
 }
 
-TEST_CASE("text file: every encoding that can be told says the same") {
+TEST_CASE("text file: the byte-order mark selects the encoding") {
   CHECK(text_of(kText) == kText);
   CHECK(text_of("\xEF\xBB\xBF" + kText) == kText);
   CHECK(text_of("\xFF\xFE" + kUnitsLe) == kText);
   CHECK(text_of("\xFE\xFF" + kUnitsBe) == kText);
-  CHECK(text_of(kUnitsLe) == kText);
-  CHECK(text_of(kUnitsBe) == kText);
   CHECK(text_of("").empty());
   CHECK(text_of("\xEF\xBB\xBF").empty());
   CHECK(text_of("\xFF\xFE").empty());
   CHECK(text_of("x") == "x");
+}
+
+TEST_CASE("text file: UTF-16 without a mark is an error that names the cause") {
+  for (const std::string& bytes : {kUnitsLe, kUnitsBe})
+    CHECK(error_of(bytes).starts_with(
+        "line 1: there is a zero byte: this is UTF-16 without a byte-order mark"));
+}
+
+TEST_CASE("text file: a decoder changes nothing that lacks a mark") {
+  for (const std::string& bytes : {kUnitsLe, kUnitsBe, "\xFF"s, "\xEF\xBB"s, "\xEF\xBBx"s, "\xFE\xFE"s}) {
+    TextDecoder decoder;
+    std::string text;
+    for (const char byte : bytes) REQUIRE(decoder.decode({&byte, 1}, text).ok());
+    REQUIRE(decoder.finish(text).ok());
+    CHECK(text == bytes);
+  }
 }
 
 TEST_CASE("text file: every line end is one") {
@@ -69,8 +83,8 @@ TEST_CASE("text file: what is no text, or damaged, is an error with its line") {
 TEST_CASE("text file: what is written again has the same form") {
   const std::string windows = "a = \"\xC3\xBC\xF0\x9F\x94\x91\"\r\nb\r\n";
   for (const std::string& bytes :
-       {kText, "\xEF\xBB\xBF" + kText, "\xFF\xFE" + kUnitsLe, "\xFE\xFF" + kUnitsBe, kUnitsLe, kUnitsBe,
-        windows, "\xEF\xBB\xBF" + windows, "a\rb\r"s, ""s}) {
+       {kText, "\xEF\xBB\xBF" + kText, "\xFF\xFE" + kUnitsLe, "\xFE\xFF" + kUnitsBe, windows,
+        "\xEF\xBB\xBF" + windows, "a\rb\r"s, ""s}) {
     const auto file = read_text(bytes);
     REQUIRE(file.ok());
     CHECK(write_text(file->text, file->form) == bytes);
@@ -78,7 +92,8 @@ TEST_CASE("text file: what is written again has the same form") {
 }
 
 TEST_CASE("text file: a decoder takes any pieces") {
-  for (const std::string& bytes : {"\xEF\xBB\xBF" + kText, kText, "\xFF\xFE" + kUnitsLe, kUnitsBe}) {
+  for (const std::string& bytes :
+       {"\xEF\xBB\xBF" + kText, kText, "\xFF\xFE" + kUnitsLe, "\xFE\xFF" + kUnitsBe}) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{2}, std::size_t{3}, std::size_t{7}}) {
       TextDecoder decoder;
       std::string text;

@@ -38,6 +38,7 @@ TEST_CASE("LineReader: the lines of a file are the same however it was saved") {
   const std::vector<std::string> wanted = {"SET a \xC3\xBC", "GET a", "DEL a"};
   for (const TextEncoding encoding : {TextEncoding::kUtf8, TextEncoding::kUtf16Le, TextEncoding::kUtf16Be}) {
     for (const bool has_mark : {true, false}) {
+      if (!has_mark && encoding != TextEncoding::kUtf8) continue;
       for (const char* line_end : {"\n", "\r\n", "\r"}) {
         for (const std::size_t piece : {std::size_t{1}, std::size_t{5}, std::size_t{100}}) {
           auto lines = lines_of(write_text(text, {encoding, has_mark, line_end}), piece);
@@ -55,6 +56,13 @@ TEST_CASE("LineReader: data stays as it is") {
   CHECK(lines_of("a\n\xEF\xBB\xBF"
                  "b\n",
                  100) == std::vector<std::string>{"a", "b"});
+}
+
+TEST_CASE("LineReader: zero bytes are never taken for UTF-16") {
+  const std::string little("G\0E\0T\0", 6);
+  const std::string big("\0G\0E\0T", 6);
+  CHECK(lines_of(little + "\nGET a\n", 1) == std::vector<std::string>{little, "GET a"});
+  CHECK(lines_of(big + "\nGET a\n", 100) == std::vector<std::string>{big, "GET a"});
 }
 
 TEST_CASE("LineReader: damaged UTF-16 is an error with its line") {

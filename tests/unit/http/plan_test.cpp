@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/ranges.h>
 
+#include "common/base/percent_encoding.h"
 #include "common/http/etag.h"
 #include "common/http/url.h"
 

@@ -46,9 +46,18 @@ TEST_CASE("PEM: certificate, key and CA load however they were saved") {
 TEST_CASE("PEM: none is left out of a file that was put together from several") {
   const std::string pem = TestAuthority("first").pem() + "\xEF\xBB\xBF" + TestAuthority("second").pem() +
                           indented(TestAuthority("third").pem());
-  const auto certificates = parse_certificates(as_plain_pem(pem), "ca.crt");
+  const auto certificates = parse_certificates(*as_plain_pem(pem, "ca.crt"), "ca.crt");
   REQUIRE(certificates.ok());
   CHECK(certificates->size() == 3);
+}
+
+TEST_CASE("PEM: UTF-16 without a mark is refused with the file and the cause") {
+  const TempDir folder;
+  folder.write("ca.crt", write_text(TestAuthority().pem(), {.encoding = TextEncoding::kUtf16Le}));
+  const auto context = TlsContext::load({"", "", folder.path("ca.crt"), ClientAuth::kRequired});
+  REQUIRE_FALSE(context.ok());
+  CHECK(context.error().message.starts_with(folder.path("ca.crt") +
+                                            ": line 1: there is a zero byte: this is UTF-16 without"));
 }
 
 TEST_CASE("PEM: the binary form is refused with the way out of it") {

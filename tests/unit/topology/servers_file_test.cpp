@@ -73,6 +73,11 @@ TEST_CASE("servers file: it means the same however it was saved") {
     for (const bool has_mark : {true, false}) {
       for (const char* line_end : {"\n", "\r\n", "\r"}) {
         const auto file = parse_servers_file(write_text(text, {encoding, has_mark, line_end}));
+        if (!has_mark && encoding != TextEncoding::kUtf8) {
+          REQUIRE_FALSE(file.ok());
+          CHECK(file.error().message.find("UTF-16 without a byte-order mark") != std::string::npos);
+          continue;
+        }
         REQUIRE_MESSAGE(file.ok(), file.error().message);
         CHECK(file->servers == wanted);
       }

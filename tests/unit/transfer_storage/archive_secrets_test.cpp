@@ -42,6 +42,16 @@ TEST_CASE_FIXTURE(SavedKeys, "archive secrets: every form of a key opens what re
   CHECK(opens(marked + " \r\n\n", marked + " \r\n\n"));
 }
 
+TEST_CASE_FIXTURE(SavedKeys, "archive secrets: a key in UTF-16 without a mark keeps its secret") {
+  for (const TextEncoding encoding : {TextEncoding::kUtf16Le, TextEncoding::kUtf16Be}) {
+    const std::string ascii = write_text(text + '\n', {.encoding = encoding});
+    CHECK(secrets_of(ascii).front() == text);
+    CHECK(opens(ascii, ascii));
+    const std::string other = write_text(text + "\xC3\xBC", {.encoding = encoding});
+    CHECK(secrets_of(other) == Names{other});
+  }
+}
+
 TEST_CASE_FIXTURE(SavedKeys, "archive secrets: binary keys and short texts stay as they were saved") {
   for (const std::string& file : {std::string(31, '\x90') + '\n', '\0' + std::string(31, '\x90'),
                                   write_text("sixteen letters.", utf16)})

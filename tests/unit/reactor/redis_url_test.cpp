@@ -1,8 +1,8 @@
+#include "common/reactor/redis_url.h"
+
 #include <doctest/doctest.h>
 
-#include "transfer/redis/redis_commands.h"
-
-namespace ringhold::transfer {
+namespace ringhold {
 
 TEST_CASE("a URL gives the host, the database, the user and the password") {
   const Result<RedisUrl> url = parse_redis_url("rediss://ann:p%40ss/w@rd@[::1]/3");
@@ -39,4 +39,20 @@ TEST_CASE("a wrong URL is refused without its password") {
   CHECK(!is_redis_url("redis.rdb"));
 }
 
-}  // namespace ringhold::transfer
+TEST_CASE("the URL of a Ringhold server may leave out the host or the port, and cannot name sentinels") {
+  const Address defaults{"usual", 9443};
+  const auto address_in = [&](const char* text) { return parse_server_url(text, defaults)->addresses.at(0); };
+  CHECK(address_in("rediss://") == defaults);
+  CHECK(address_in("rediss://secret@/3") == defaults);
+  CHECK(address_in("redis://DB") == Address{"db", 9443});
+  CHECK(address_in("valkeys://:7") == Address{"usual", 7});
+  CHECK(address_in("rediss://[::1]:7/") == Address{"::1", 7});
+  CHECK(!parse_server_url("rediss://:@db", defaults)->password);
+  for (const char* text :
+       {"redis+sentinel://a/shop", "rediss://a,b", "rediss://a:0", "rediss://a/4294967295"}) {
+    CAPTURE(text);
+    CHECK(!parse_server_url(text, defaults).ok());
+  }
+}
+
+}  // namespace ringhold
