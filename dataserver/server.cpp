@@ -441,7 +441,7 @@ class DataServer::Impl final : private AcceptHandler,
                        {[this](Topology first, std::function<void(bool)> done) {
                           joiner_->bootstrap_cluster(std::move(first), std::move(done));
                         },
-                        [this](ReleaseLevel level) { return control_.name_of_older_peer(level); }}};
+                        [this] { return control_.least_peer_level(); }}};
   SlotMigrator migrator_{world_, shard_, authority_, load_};
   SlotImporter importer_{world_.clock, shard_};
   BlockedClients blocked_{world_, shard_, dispatcher_};

@@ -290,15 +290,12 @@ void Control::take(const control::Event& event) {
 void Control::send(const control::EditRequest& request) {
   PeerLink& link = *servers_.at(request.to).link;
   const std::string users = request.expected.is_none() ? users_.first_users() : "";
-  const bool founds_with_users = std::ranges::all_of(servers_, [&users](const auto& server) {
-    return server.second.link->peer_level() >= acl::level_of_users(users);
-  });
   write_message(link.output(),
                 EditMessage{request.number, request.expected, request.takeover,
                             format_servers_file({.servers = request.specs, .revision = request.revision}),
                             request.founders, request.ask,
                             /*payload=*/{}, request.caches, request.change.forgotten, request.change.pace,
-                            request.know_databases, founds_with_users ? users : "", request.absent_caches});
+                            request.know_databases, users, request.absent_caches});
   link.flush();
 }
 

@@ -102,8 +102,6 @@ void Control::set_leader_zones(const std::string& text, ChangeDone done) {
     if (!server.link->up() && !server.link->has_failed())
       return done(Error{fmt::format("the proxy is connecting to {}: try again", address.text())});
     if (!server.link->up()) continue;
-    if (server.link->peer_level() < kLevelOfLeaderZones)
-      return done(Error{fmt::format("the release of {} has no leader-zones: upgrade it", address.text())});
     links.push_back(server.link.get());
   }
   if (links.empty()) return done(Error{"no data server can be reached"});

@@ -112,7 +112,7 @@ ShardMemory Control::memory_of(const Shard& shard, const Server& leader) const {
       .freeing_bytes = pong.freeing_bytes,
       .evicts = evicts_some_key(policy, pong.expires) && !pong.refuses_data,
       .is_current = leader.link->leads() && leader.awaited_ping == 0 && pong.version == topology_.version()};
-  if (leader.link->peer_level() >= kLevelOfBalance) memory.large_slots = leader.large_slots;
+  memory.large_slots = leader.large_slots;
   for (const Address& address : shard.replicas) {
     const auto server = servers_.find(address);
     const std::uint64_t limit =

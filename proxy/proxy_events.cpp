@@ -24,7 +24,6 @@ void ProxyEvents::report(ClusterEvent event) {
 
 void ProxyEvents::on_link_up(PeerLink& link) {
   on_link_changed(link);
-  if (link.peer_level() < kLevelOfEvents) return;
   const auto send = [&link](std::string_view records, std::optional<std::uint64_t> digest) {
     if (!link.up()) return;
     write_message(link.output(), EventsMessage{digest, records});

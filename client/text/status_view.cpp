@@ -359,8 +359,6 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
   out += flushes_text(field(status, "flushes"), style);
-  // Earlier releases report one job.
-  if (list_of(status, "jobs").empty()) out += job_text(field(status, "job"), style);
   for (const Json& job : list_of(status, "jobs")) out += job_text(job, style);
   if (const auto revision = number_of(status, "revision"))
     out += fmt::format("\nservers.json: revision {:.0f}\n", *revision);

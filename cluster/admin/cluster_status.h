@@ -84,8 +84,8 @@ struct ShardMemory {
   std::uint64_t freeing_bytes = 0;  // the part of ShardStatus::bytes that waits to be freed
   bool evicts = false;
   bool is_current = false;  // its leader has the running topology, and has answered the last numbered ping
-  std::optional<std::vector<SlotSize>> large_slots = {};  // nullopt: its release does not report them
-  std::string advice = {};                                // what to do if it is nearly full; empty: not known
+  std::vector<SlotSize> large_slots = {};
+  std::string advice = {};  // what to do if it is nearly full; empty: not known
 };
 
 struct ShardStatus {

@@ -52,22 +52,14 @@ void warn_of_leader(const ShardStatus& shard, Warnings& out) {
 
 void warn_of_members(const ShardStatus& shard, Warnings& out) {
   if (std::string text = quorum_warning(shard); !text.empty()) out.push_back({"quorum", std::move(text)});
-  bool has_leaving = false;
   for (const ReplicaStatus* replica : shard.servers()) {
     if (!replica->is_leaving) continue;
-    has_leaving = true;
     const bool is_gone = replica->is_down() || replica->has_other_data;
     out.push_back(
         {"leaving",
          fmt::format("{} is no longer in servers.json, but is still a member of shard {}: {}", replica->addr,
                      shard.name, is_gone ? "keep its data until it has left" : "do not stop it yet")});
   }
-  // Earlier releases report only how many Raft members are missing from servers.json, and not their
-  // addresses.
-  if (!has_leaving && shard.unlisted_replicas > 0U)
-    out.push_back({"leaving", fmt::format("shard {} still has members that are no longer in servers.json: do "
-                                          "not stop them yet. MEMBER LIST at its leader shows them",
-                                          shard.name)});
 }
 
 void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, Warnings& out) {

@@ -76,8 +76,6 @@ void warn_of_assumptions(const ShardForecast& shard, std::vector<std::string>& o
   if (!shard.bytes_now)
     out.push_back(
         fmt::format("shard {} has not reported its memory, so its keys are not counted", shard.name));
-  if (shard.is_averaged)
-    out.push_back(fmt::format("shard {} runs an earlier release, so its slots count as equal", shard.name));
   if (shard.is_new && shard.memory_limit > 0)
     out.push_back(fmt::format("the new shard {} is assumed to have {}, like the smallest other", shard.name,
                               format_bytes(shard.memory_limit)));

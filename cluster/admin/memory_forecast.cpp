@@ -38,8 +38,8 @@ UnitEstimate record_reported_sizes(const Topology& running, std::size_t index, c
   for (const DatabaseFigures& one : shard.databases) {
     if (!broken("database-counts-as-slot")) take(unit_of(one.database), one.keys, one.bytes);
   }
-  if (shard.memory.large_slots && !broken("large-slot-averaged")) {
-    for (const SlotSize& one : *shard.memory.large_slots) take(one.slot, one.keys, one.bytes);
+  if (!broken("large-slot-averaged")) {
+    for (const SlotSize& one : shard.memory.large_slots) take(one.slot, one.keys, one.bytes);
   }
   slots = std::max(slots, 1.0);
   return {std::max(rest.keys, 0.0) / slots, std::max(rest.bytes, 0.0) / slots};
@@ -75,7 +75,6 @@ ShardForecast describe_shard_now(const Shard& shard, const Topology& running,
     forecast.bytes_now = 0;
   } else if (report.keys) {
     forecast.bytes_now = report.live_bytes();
-    forecast.is_averaged = !report.memory.large_slots;
   }
   return forecast;
 }

@@ -30,9 +30,6 @@ struct ShardForecast {
   std::uint64_t memory_limit = 0;  // In bytes, or 0 if there is no limit or it is unknown.
   // The memory that the shard's keys use now, or nullopt if the shard has not reported it.
   std::optional<std::uint64_t> bytes_now;
-  // True if the shard runs an older release that does not report large slots. The forecast then assumes that
-  // all its slots have the same size.
-  bool is_averaged = false;
   // The remaining fields describe the shard after the migrations.
   std::uint32_t slots = 0;
   double bytes = 0;

@@ -112,7 +112,7 @@ bool only_readdresses_caches(const Servers& servers, const Topology& running, st
 
 std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs) {
-  if (!know_databases(servers) || broken("founding-ignores-keys")) return std::nullopt;
+  if (!are_all_up(servers) || broken("founding-ignores-keys")) return std::nullopt;
   const Id128 cluster = cluster_of_backups(servers, specs);
   // The choice of the server that creates the cluster must not depend on the number of keys. That number
   // changes, so two proxies could choose different servers and create two clusters.

@@ -167,11 +167,6 @@ Decision succeed(const Decider& decider, const EditMessage& edit, const ServersF
   if ((name_founders(next, edit.founders) || changes_pace) && is_same) ++next.version.epoch.value;
   if (next.version == current.version) return Answer{};  // nothing to change
   if (auto why = why_not_decided(decider, edit, current, next)) return *std::move(why);
-  if (!next.wanted.empty() && !is_same && edit.ask != EditAsk::kMovingEdit) {
-    return Answer{EditStatus::kRefused,
-                  "this edit moves slots with their keys, which the proxy's release does not support: "
-                  "upgrade the proxy"};
-  }
   return Succeed{std::move(next)};
 }
 
@@ -187,7 +182,7 @@ Decision decide_users(const Decider& decider, std::string_view change) {
     return Answer{EditStatus::kNotReady, "its shard does not decide the topology"};
   const Topology& current = *decider.topology;
   if (current.databases.empty())
-    return Answer{EditStatus::kNotReady, "not all servers have been upgraded yet"};
+    return Answer{EditStatus::kNotReady, "not all servers of the cluster have been up yet"};
   const std::optional<std::string_view> users = users_after_change(change, current.users);
   if (!users) return Answer{EditStatus::kConflict, "the users have changed"};
   if (*users == current.users) return Answer{};
@@ -201,7 +196,7 @@ Decision decide_settings(const Decider& decider, std::string_view encoded) {
     return Answer{EditStatus::kNotReady, "its shard does not decide the topology"};
   const Topology& current = *decider.topology;
   if (current.databases.empty())
-    return Answer{EditStatus::kNotReady, "not all servers have been upgraded yet"};
+    return Answer{EditStatus::kNotReady, "not all servers of the cluster have been up yet"};
   Result<ClusterSettings> settings = ClusterSettings::decode(encoded);
   if (!settings) return Answer{EditStatus::kRefused, settings.error().message};
   // A change that is sent again finds its own result.

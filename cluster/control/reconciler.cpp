@@ -83,10 +83,7 @@ void Reconciler::on(const ServerSaid& event) {
   if (remembers_anew) on_remembered(now.remembered);
   // It may have to create a shard, or an edit may be waiting for its report.
   const bool was_known = before.has_introduced_itself() && before.knows_keys();
-  const bool is_upgraded = now.holds && before.holds && now.holds->log_level > before.holds->log_level;
-  if (!before.is_up || leads_anew || remembers_anew || is_upgraded ||
-      (now.has_introduced_itself() && !was_known))
-    pursue();
+  if (!before.is_up || leads_anew || remembers_anew || (now.has_introduced_itself() && !was_known)) pursue();
 }
 
 void Reconciler::on_leader() {

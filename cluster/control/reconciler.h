@@ -208,12 +208,7 @@ class Reconciler {
   bool is_newcomer_awaited();
   // What the authority needs to know about servers for an edit to `next`.
   ShardNews news(const std::vector<ShardSpec>& next) const;
-  // See who_cannot_move_keys().
-  std::string why_keys_stay(const std::vector<ShardSpec>& next) const {
-    return who_cannot_move_keys(servers_, *topology_, next, now_);
-  }
-  // Whether the edit has to wait because some server cannot move keys yet, or was refused because durable
-  // keys cannot move to a cache.
+  // Whether the edit was refused because durable keys cannot move to a cache.
   bool is_stopped_by_keys();
   // Whether the edit has to wait, or was refused, because nobody could serve a shard's keys after it.
   bool would_strand_keys();

@@ -48,10 +48,10 @@ bool Reconciler::is_newcomer_awaited() {
 
 ShardNews Reconciler::news(const std::vector<ShardSpec>& next) const {
   ShardNews known{founders_of(servers_, topology_->specs(), now_),
-                  why_keys_stay(next).empty(),
+                  /*keys_can_move=*/true,
                   caches_in(servers_, *topology_, now_),
                   /*forgotten=*/{},
-                  know_databases(servers_),
+                  are_all_up(servers_),
                   absent_caches_in(servers_, *topology_, now_)};
   for (ShardFounder& cache : moved_caches(servers_, *topology_, next))
     known.founders.push_back(std::move(cache));
@@ -61,8 +61,7 @@ ShardNews Reconciler::news(const std::vector<ShardSpec>& next) const {
 Result<Topology> Reconciler::preview(const ServersFile& file) const {
   const Result<ServersFile> resolved = resolve_short_form(*topology_, file);
   if (!resolved) return resolved.error();
-  ShardNews known = news(resolved->servers);
-  known.keys_can_move = true;
+  const ShardNews known = news(resolved->servers);
   Result<Topology> next = edit_topology(*topology_, *resolved, rng_, /*new_generation=*/false, known);
   if (!next) return next;
   if (std::string refused = caches_that_get_keys(servers_, *next); !refused.empty())
@@ -71,20 +70,12 @@ Result<Topology> Reconciler::preview(const ServersFile& file) const {
 }
 
 bool Reconciler::is_stopped_by_keys() {
-  ShardNews known = news(wanted_->file.servers);
-  // Otherwise the slots of caches would seem to need no move, and the edit would go ahead without their keys.
-  const bool keys_can_move = std::exchange(known.keys_can_move, true);
   const Result<Topology> next =
-      edit_topology(*topology_, wanted_->file, rng_, /*new_generation=*/false, known);
-  if (!next.ok() || next->wanted.empty()) return false;  // without one, the authority will say why
-  if (std::string refused = caches_that_get_keys(servers_, *next); !refused.empty()) {
-    settle(std::move(refused));
-  } else if (!keys_can_move) {
-    wait_for(why_keys_stay(wanted_->file.servers));
-    look_again_in(limits::kTakeoverAfter);
-  } else {
-    return false;
-  }
+      edit_topology(*topology_, wanted_->file, rng_, /*new_generation=*/false, news(wanted_->file.servers));
+  if (!next.ok()) return false;  // the authority will say why
+  std::string refused = caches_that_get_keys(servers_, *next);
+  if (refused.empty()) return false;
+  settle(std::move(refused));
   return true;
 }
 
@@ -103,8 +94,7 @@ bool Reconciler::would_strand_keys() {
 bool Reconciler::pursue_databases() {
   const std::vector<ShardSpec> specs = topology_->specs();
   const Address& to = leader_or_first(servers_, *topology_->find_shard(topology_->authority));
-  if (!topology_->databases.empty() || !know_databases(servers_) || !why_keys_stay(specs).empty())
-    return false;
+  if (!topology_->databases.empty() || !are_all_up(servers_)) return false;
   const MonoTime::duration waited =
       asked_for_databases_at_ ? now_ - *asked_for_databases_at_ : limits::kReconnectDelayMax;
   if (waited < limits::kReconnectDelayMax) {
@@ -118,21 +108,9 @@ bool Reconciler::pursue_databases() {
 }
 
 bool Reconciler::is_ahead_of_servers() {
-  const bool have_places =
-      topology_ != nullptr ? !topology_->databases.empty() : control::know_databases(servers_);
-  if (!have_places && names_databases(wanted_->file.servers)) {
-    wait_for(
-        "\"databases\" takes effect once all servers and proxies are up and run a release that supports "
-        "databases 1 to 15");
-  } else if (wanted_->file.revision && !(have_places && know_revisions(servers_, topology_.get()))) {
-    wait_for("a file with \"revision\" takes effect once all servers run a release that supports it");
-  } else if (places_one_redis(wanted_->file.servers) &&
-             (topology_ == nullptr || !places_one_redis(topology_->shards)) &&
-             !support_level(servers_, topology_.get(), kLevelOfBalance)) {
-    wait_for("a file with \"one-redis\" takes effect once all servers run a release that supports it");
-  } else {
-    return false;
-  }
+  const bool have_places = topology_ != nullptr ? !topology_->databases.empty() : are_all_up(servers_);
+  if (have_places || (!names_databases(wanted_->file.servers) && !wanted_->file.revision)) return false;
+  wait_for("a file with \"databases\" or \"revision\" takes effect once all servers are up");
   look_again_in(limits::kTakeoverAfter);
   return true;
 }
@@ -192,7 +170,7 @@ void Reconciler::request(const Address& to, TopologyVersion expected, const std:
     caches = std::move(founding->caches);
   }
   made.founders.insert(made.founders.end(), caches.begin(), caches.end());
-  if (ask == EditAsk::kMovingEdit) made.know_databases = know_databases(servers_);
+  if (ask == EditAsk::kMovingEdit) made.know_databases = are_all_up(servers_);
   if (ask == EditAsk::kMovingEdit && topology_ != nullptr) {
     made.caches = caches_in(servers_, *topology_, now_);
     made.absent_caches = absent_caches_in(servers_, *topology_, now_);
@@ -201,10 +179,9 @@ void Reconciler::request(const Address& to, TopologyVersion expected, const std:
 }
 
 void Reconciler::request_wanted(const Address& to, TopologyVersion expected) {
-  const bool keys_can_move =
-      topology_ == nullptr ? know_databases(servers_) : why_keys_stay(wanted_->file.servers).empty();
+  const bool is_plain = topology_ == nullptr && !are_all_up(servers_);
   request(to, expected, wanted_->file.servers, /*takeover=*/false,
-          keys_can_move ? EditAsk::kMovingEdit : EditAsk::kEdit);
+          is_plain ? EditAsk::kEdit : EditAsk::kMovingEdit);
   under_way_->request.revision = out_.request->revision = wanted_->file.revision;
   pending_ = Pending{"", "being applied"};
 }
@@ -237,11 +214,8 @@ void Reconciler::on(const ChangeAsked& event) {
   const Shard& authority = *topology_->find_shard(topology_->authority);
   const Address& to = leader_or_first(servers_, authority);
   if (event.forgotten == authority.name && !is_led(servers_, authority)) return forget_authority(event);
-  if (under_way_ || !server(to).is_up || !why_keys_stay(topology_->specs()).empty()) {
-    out_.refusal =
-        "the authority cannot be reached at the moment, or some servers run a release that cannot move "
-        "slots; "
-        "see `ringhold status`";
+  if (under_way_ || !server(to).is_up) {
+    out_.refusal = "the authority cannot be reached at the moment; see `ringhold status`";
     return;
   }
   request(to, version(), topology_->specs(), /*takeover=*/false, EditAsk::kMovingEdit);
@@ -270,12 +244,6 @@ void Reconciler::on(const EditAnswered& event) {
   const EditResultMessage& result = event.result;
   if (!under_way_ || under_way_->request.number != result.request) return;
   const UnderWay edit = *under_way_;
-  if (result.ask != edit.request.ask) {
-    under_way_.reset();
-    wait_for(fmt::format("{} decides the topology, but its release cannot move keys: upgrade it first",
-                         edit.request.to.text()));
-    return look_again_in(limits::kReconnectDelayMax);
-  }
   if (result.status == EditStatus::kNotAuthority) {
     lose_request();
   } else {
@@ -298,10 +266,8 @@ void Reconciler::on(const EditAnswered& event) {
       wait_for(result.message);
       if (version() != edit.request.expected) return pursue();
       return look_again_in(limits::kReconnectDelayMax);  // it may be ready in a moment, and will not say so
-    case EditStatus::kPromised:
-    case EditStatus::kSettled:
     case EditStatus::kNotReady:
-      return;  // these answer other questions
+      return;  // this answers other questions
   }
 }
 

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 #include "cluster/control/caches.h"
 #include "common/base/bug.h"
@@ -68,57 +67,8 @@ std::string caches_that_get_keys(const Servers& servers, const Topology& next) {
   return {};
 }
 
-namespace {
-
-bool is_given_up(const Servers& servers, const Shard& shard, const std::vector<ShardSpec>& next,
-                 MonoTime now) {
-  const auto is_gone = [&](const Address& address) {
-    const ServerFacts* server = find(servers, address);
-    return server != nullptr && !server->is_up && now - server->down_since >= limits::kTakeoverAfter;
-  };
-  return find_by(next, &ShardSpec::name, shard.name) == nullptr &&
-         std::all_of(shard.replicas.begin(), shard.replicas.end(), is_gone);
-}
-
-}  // namespace
-
-std::string who_cannot_move_keys(const Servers& servers, const Topology& running,
-                                 const std::vector<ShardSpec>& next, MonoTime now) {
-  std::map<Id128, ReleaseLevel> log_levels;
-  for (const auto& [address, server] : servers) {
-    if (!server.held) continue;
-    ReleaseLevel& level = log_levels[server.held->shard];
-    level = std::max(level, server.held->log_level);
-  }
-  // If slots have moved before, all shards support it.
-  for (const Shard& shard : running.shards) {
-    if (!shard.is_durable() || !running.is_at_rest() || log_levels[shard.id] >= kLevelOfMoves ||
-        is_given_up(servers, shard, next, now))
-      continue;
-    return fmt::format(
-        "waiting for shard '{}' to report that all its replicas can move slots with their keys", shard.name);
-  }
-  return {};
-}
-
-bool know_databases(const Servers& servers) {
+bool are_all_up(const Servers& servers) {
   return std::ranges::all_of(servers, [](const auto& item) { return item.second.is_up; });
-}
-
-bool know_revisions(const Servers& servers, const Topology* running) {
-  return (running != nullptr && running->revision != 0) || support_level(servers, running, kLevelOfRevisions);
-}
-
-bool support_level(const Servers& servers, const Topology* running, ReleaseLevel level) {
-  std::set<Id128> upgraded;
-  for (const auto& [address, server] : servers) {
-    if (server.is_up && server.level < level) return false;
-    if (server.held && server.held->log_level >= level) upgraded.insert(server.held->shard);
-  }
-  return running == nullptr ||
-         std::all_of(running->shards.begin(), running->shards.end(), [&upgraded](const Shard& shard) {
-           return !shard.is_durable() || upgraded.contains(shard.id);
-         });
 }
 
 bool names_databases(const std::vector<ShardSpec>& specs) {

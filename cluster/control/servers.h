@@ -22,10 +22,9 @@ struct ServerFacts {
   MonoTime down_since{};
   std::optional<Address> answered_by;  // while down: the server at this address advertises that one
   // The rest was reported by the server on its last connection.
-  LeaderMessage leadership;          // term 0: a cache
-  bool leads = false;                // its shard; true of a cache
-  TopologyVersion version;           // of the topology that it uses
-  ReleaseLevel level = kFirstLevel;  // what its release supports
+  LeaderMessage leadership;  // term 0: a cache
+  bool leads = false;        // its shard; true of a cache
+  TopologyVersion version;   // of the topology that it uses
   bool remembers = false;  // it uses no topology, but has restored one from its backup, which it has shown or
                            // is about to show
   TopologyPtr remembered;  // that one
@@ -34,8 +33,7 @@ struct ServerFacts {
     Id128 shard;    // the shard whose replica it is; none: no shard yet
     std::uint64_t applied = 0;
     std::uint64_t keys = 0;
-    ReleaseLevel log_level = kFirstLevel;    // what all replicas of its shard support
-    std::optional<CacheFigures> cache = {};  // nullopt: it is no cache, or of an earlier release
+    std::optional<CacheFigures> cache = {};  // nullopt: it is no cache
   };
   std::optional<Holdings> holds;
   // Like `holds`, but the Reconciler keeps the last value while the server is down.
@@ -66,17 +64,7 @@ bool is_replica_of(const ServerFacts& server, const Shard& shard);
 
 // An error if `next` moves keys of durable shards to caches, which is never possible; else an empty text.
 std::string caches_that_get_keys(const Servers& servers, const Topology& next);
-// Returns a sentence that names a shard whose log has not yet reported the level at which slots move with their
-// keys, or an empty string if there is none. A shard is ignored if `next` removes it and it has been down for
-// kTakeoverAfter.
-std::string who_cannot_move_keys(const Servers& servers, const Topology& running,
-                                 const std::vector<ShardSpec>& next, MonoTime now);
-// Returns true if all servers are up, and so have shown that they support whole databases.
-bool know_databases(const Servers& servers);
-// Whether all servers that are up support revisions, and all replicas of `running`, which may be null.
-bool know_revisions(const Servers& servers, const Topology* running);
-// The same for any level.
-bool support_level(const Servers& servers, const Topology* running, ReleaseLevel level);
+bool are_all_up(const Servers& servers);
 bool names_databases(const std::vector<ShardSpec>& specs);
 
 // A shard that `next` keeps, but whose keys none of its listed servers could serve.

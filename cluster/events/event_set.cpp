@@ -27,7 +27,7 @@ void shorten_texts(ClusterEvent& event) {
 }
 
 // The version with the higher rank wins. The criteria are, in this order: more repeats, a known caller, a
-// known caller name (older releases drop the name), and the earlier time.
+// known caller name, and the earlier time.
 auto rank_of_version(const ClusterEvent& event, std::string_view record) {
   return std::tuple(event.count, event.by.has_value(), event.by && !event.by->name.empty(), -event.time,
                     record);

@@ -22,6 +22,14 @@ bool read_enum(WireReader& in, Enum last, Enum& value) {
   return true;
 }
 
+// Leaves `ask` as it is if the value is unknown.
+bool read_ask(WireReader& in, EditAsk& ask) {
+  const auto value = static_cast<EditAsk>(in.u8());
+  if (value < EditAsk::kMovingEdit || value > EditAsk::kSettings) return false;
+  ask = value;
+  return true;
+}
+
 std::uint8_t type_of(PeerMessage type) {
   return static_cast<std::uint8_t>(type);
 }
@@ -30,8 +38,6 @@ void write_leader(WireWriter& out, const LeaderMessage& leader, bool more_follow
   out.varint(leader.term);
   out.bytes(leader.leader);
   out.id(leader.shard);
-  // The first release accepts nothing behind the shard. Once something else is to follow, this is always
-  // there.
   if (!leader.trouble.empty() || more_follows) out.bytes(leader.trouble);
 }
 
@@ -42,15 +48,6 @@ LeaderMessage read_leader(WireReader& in) {
   leader.shard = in.id();
   if (in.left() > 0) leader.trouble = in.bytes();
   return leader;
-}
-
-// The first level is never sent, so that releases without levels can read the message.
-void write_level(WireWriter& out, ReleaseLevel level) {
-  if (level != kFirstLevel) out.u8(level);
-}
-
-ReleaseLevel read_level(WireReader& in) {
-  return in.left() > 0 ? in.u8() : kFirstLevel;
 }
 
 void write_topology(ByteBuffer& out, const TopologyMessage& message) {
@@ -87,7 +84,7 @@ void write_message(ByteBuffer& out, const HelloMessage& message) {
   writer.bytes(message.name);
   writer.id(message.cluster);
   write_version(writer, message.version);
-  write_level(writer, message.level);
+  writer.u8(message.level);
   if (message.reply_bytes_max != 0) writer.varint(message.reply_bytes_max);
 }
 
@@ -98,7 +95,7 @@ bool read_message(std::string_view body, HelloMessage& message) {
   message.name = in.bytes();
   message.cluster = in.id();
   message.version = read_version(in);
-  message.level = read_level(in);
+  message.level = in.u8();
   if (in.left() > 0) message.reply_bytes_max = in.varint();
   return in.ok();
 }
@@ -110,9 +107,9 @@ void write_message(ByteBuffer& out, const WelcomeMessage& message) {
   writer.id(message.cluster);
   write_version(writer, message.version);
   writer.varint(static_cast<std::uint64_t>(message.log_time));
-  write_leader(writer, message.leadership, message.level != kFirstLevel);
-  write_level(writer, message.level);
-  if (message.level != kFirstLevel && !message.address.empty()) writer.bytes(message.address);
+  write_leader(writer, message.leadership, /*more_follows=*/true);
+  writer.u8(message.level);
+  writer.bytes(message.address);
 }
 
 bool read_message(std::string_view body, WelcomeMessage& message) {
@@ -122,7 +119,8 @@ bool read_message(std::string_view body, WelcomeMessage& message) {
   message.version = read_version(in);
   message.log_time = static_cast<UnixMs>(in.varint());
   message.leadership = read_leader(in);
-  message.level = read_level(in);
+  message.level = in.u8();
+  // A release before 0.3.0 may send no address, and is refused for its level.
   message.address = in.left() > 0 ? in.bytes() : std::string_view();
   return in.ok();
 }
@@ -145,7 +143,7 @@ void write_message(ByteBuffer& out, const JoinMessage& message) {
   writer.id(message.shard);
   writer.id(message.replica);
   writer.bytes(message.address);
-  write_level(writer, message.level);
+  writer.u8(message.level);
 }
 
 bool read_message(std::string_view body, JoinMessage& message) {
@@ -153,7 +151,7 @@ bool read_message(std::string_view body, JoinMessage& message) {
   message.shard = in.id();
   message.replica = in.id();
   message.address = in.bytes();
-  message.level = read_level(in);
+  message.level = in.u8();
   return in.ok();
 }
 
@@ -311,7 +309,7 @@ bool read_message(std::string_view body, RememberedMessage& message) {
   return read_message(body, message.topology);
 }
 
-// Of a command in a whole database, which only releases from kLevelOfDatabases on are sent.
+// In the byte of the RESP version: the number of a whole database follows.
 constexpr std::uint8_t kInDatabase = 128;
 // Likewise: for how long the client has waited follows.
 constexpr std::uint8_t kHasWaited = 64;
@@ -469,7 +467,7 @@ void write_message(ByteBuffer& out, const EditMessage& message) {
   writer.varint(message.request);
   write_version(writer, message.expected);
   writer.u8(message.takeover ? 1 : 0);
-  // Earlier releases refuse an edit without servers, and do not look at what stands at the end.
+  // A release that does not know the `ask` sees an edit without servers, which it refuses.
   const bool is_plain = message.ask == EditAsk::kEdit;
   writer.bytes(is_plain ? message.servers : std::string_view());
   writer.varint(message.founders.size());
@@ -508,7 +506,7 @@ bool read_message(std::string_view body, EditMessage& message) {
     founder.replica = in.id();
   }
   // An `ask` of a later release is read as an edit. Such a message lists no servers, so it is refused.
-  if (in.left() > 0 && read_enum(in, EditAsk::kSettings, message.ask))
+  if (in.left() > 0 && read_ask(in, message.ask))
     (has_payload(message) ? message.payload : message.servers) = in.bytes();
   if (message.ask != EditAsk::kMovingEdit) return in.ok();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) message.caches.emplace_back(in.bytes());
@@ -538,9 +536,10 @@ bool read_message(std::string_view body, EditResultMessage& message) {
   WireReader in(body);
   message.request = in.varint();
   if (!read_enum(in, EditStatus::kNotReady, message.status)) return false;
+  if (message.status > EditStatus::kNotAuthority && message.status != EditStatus::kNotReady) return false;
   message.message = in.bytes();
-  if (in.left() > 0) read_enum(in, EditAsk::kSettings, message.ask);
-  message.level = read_level(in);
+  if (in.left() > 0) read_ask(in, message.ask);
+  message.level = in.left() > 0 ? in.u8() : kFirstLevel;
   return in.ok();
 }
 
@@ -568,7 +567,7 @@ void write_slots(WireWriter& out, const SlotSet& slots) {
     bits[unit / 8] = static_cast<char>(bits[unit / 8] | 1 << unit % 8);
     last = unit;
   });
-  // Only as long as the earliest release that knows these units has made it.
+  // The bits of databases, and those of tenants, are left out if none is set.
   out.bytes({bits.data(), (last < kSlotCount     ? kSlotCount
                            : last < kSharedUnits ? kSharedUnits
                                                  : kUnitCount) /

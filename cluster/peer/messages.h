@@ -74,11 +74,11 @@ enum class PeerMessage : std::uint8_t {
   kScript = 30,
   kEndWait = 31,
   kEvent = 32,
-  kCheck = 33,       // between replicas, from kLevelOfDigests on
+  kCheck = 33,       // between replicas
   kBusySignal = 34,  // also between replicas
   kTransfer = 35,
   kDrain = 36,
-  // From kLevelOfRuns on: see command_reader.h and reply_frames.h.
+  // See command_reader.h and reply_frames.h.
   kRun = 37,
   kReplies = 38,
   kEvents = 39,
@@ -123,7 +123,7 @@ struct WelcomeMessage {
   UnixMs log_time = 0;  // of the accepting side, now
   LeaderMessage leadership;
   ReleaseLevel level = kOwnLevel;  // what the accepting side supports
-  std::string address = {};        // the one that it advertises; older releases omit an IP address
+  std::string address = {};        // the one that it advertises
 };
 
 // Asks to add the sender to `shard`, for which it has a data directory. Only the leader acts on it; the
@@ -152,17 +152,16 @@ struct DrainMessage {
   bool is_draining = true;
 };
 
-// CONFIG SET leader-zones at a proxy, which must reach followers too. From kLevelOfLeaderZones on.
+// CONFIG SET leader-zones at a proxy, which must reach followers too.
 struct LeaderZonesMessage {
   LeaderZones zones;
 };
 
-// Gives a script to a data server, so that later commands can refer to it by its SHA-1. From kLevelOfScripts
-// on.
+// Gives a script to a data server, so that later commands can refer to it by its SHA-1.
 struct ScriptMessage {
   std::string_view text;
-  bool is_loaded = false;       // by SCRIPT LOAD; older releases ignore it
-  TenantId tenant = kNoTenant;  // from kLevelOfTenants on
+  bool is_loaded = false;  // by SCRIPT LOAD
+  TenantId tenant = kNoTenant;
 };
 
 // The client has stopped waiting for a command that was answered with kWaits. A final answer still follows.
@@ -175,7 +174,7 @@ struct RefusalMessage {
 };
 
 // The accepting side is stopping: it has not executed, and never will, what it has not answered before this.
-// From kLevelOfLinkRenewal on, the connecting side may send it to ask for that.
+// The connecting side may send it to ask for that.
 struct GoodbyeMessage {
   bool is_renewal = false;  // only the connection ends, and the next one may follow at once
 };
@@ -245,7 +244,7 @@ struct SiteFigures {
   std::uint64_t disk_size_bytes = 0;
   std::uint64_t unlisted_members = 0;  // of a leader: the members that its topology no longer lists
   std::vector<Sighting> sightings;
-  LeaderZones leader_zones = {};  // only to callers of kLevelOfLeaderZones
+  LeaderZones leader_zones = {};
   // It has a wrong clock or a full disk, rebuilds its state, or hears no leader. Sent only with
   // `leader_zones`.
   bool cannot_lead = false;
@@ -284,8 +283,7 @@ struct PongMessage {
   ReleaseLevel log_level = kFirstLevel;
   std::string waits = {};  // why the slots of its shard that should move do not; empty if they do
   std::vector<DatabaseFigures> databases = {};  // whole ones that have keys
-  // The store's limit in bytes (0: none) and the eviction policy in Redis's words. Empty if unknown; not sent
-  // to releases before kLevelOfDatabases.
+  // The store's limit in bytes (0: none) and the eviction policy in Redis's words. Empty if unknown.
   std::uint64_t max_memory = 0;
   std::string eviction = {};
   // A script takes long: what needs the keys waits for it, and is to be waited for.
@@ -304,7 +302,7 @@ struct PongMessage {
   SiteFigures site = {};
   std::vector<LongWait> long_waits = {};  // at most limits::kLongWaitsMax
   FlushStats flushes = {};
-  // From kLevelOfEvents on. The keys of jobs and TransferFigures::copy are sent only with it.
+  // Nullopt if the server cannot measure it. The keys of jobs and TransferFigures::copy are sent only with it.
   std::optional<ServerUsage> usage = {};
   // Sent only with `usage`, as are the timed hashes of `databases`. Only a leader counts its functions.
   std::uint64_t timed_hashes = 0;
@@ -312,7 +310,7 @@ struct PongMessage {
   std::uint64_t functions = 0;
   std::uint64_t freeing_bytes = 0;         // the part of `bytes` that waits to be freed
   std::vector<SlotSize> large_slots = {};  // only in a leader's answer to a numbered ping
-  // Sent only with `usage`, and by no release before 0.4.0.
+  // Sent only with `usage`.
   std::optional<CacheFigures> cache = {};
   std::vector<MemberFigures> members = {};  // sent like `cache`
 };
@@ -343,20 +341,18 @@ struct CommandMessage {
   TopologyVersion version;     // the topology by which the sender chose this receiver
   std::uint64_t term = 0;      // the receiver's term that the sender knows; 0: a cache
   std::string_view arguments;  // encode_arguments
-  Database database = {};      // from kLevelOfDatabases on
-  // For how long the client has waited already, in ms; from kLevelOfWaiting on.
+  Database database = {};
+  // For how long the client has waited already, in ms.
   std::uint64_t waited = 0;
-  StampSharing sharing = StampSharing::kNone;  // from kLevelOfSharedStamps on
-  std::uint8_t tracking = 0;                   // The bits are TrackingFlags.
+  StampSharing sharing = StampSharing::kNone;
+  std::uint8_t tracking = 0;  // The bits are TrackingFlags.
   // Only with a database for tenants: the one that the sender takes to be its owner.
   TenantId tenant = kNoTenant;
-  // The number of the client's series (cluster/upstream/README.md#late-commands), or 0; from kLevelOfSeries
-  // on.
+  // The number of the client's series (cluster/upstream/README.md#late-commands), or 0.
   std::uint32_t series = 0;
   // It has never been executed, and its sender will retry it with a new deadline if it is late.
   bool may_end_series = false;
-  // The sender has made the stamp for this message, so no other copy of the command exists yet. From
-  // kLevelOfIdleWrites on.
+  // The sender has made the stamp for this message, so no other copy of the command exists yet.
   bool is_first_attempt = false;
 };
 
@@ -374,7 +370,7 @@ enum class ReplyStatus : std::uint8_t {
   // Never executed, now or before: the command in front of it in its chain has no kept reply.
   kChainBroken = 5,
   // An ATOMIC has not been executed, and needs more time in its home's queue. Unless its client gave the
-  // stamp, that is used up. It is to come again, and say how long it has waited. From kLevelOfGroups on.
+  // stamp, that is used up. It is to come again, and say how long it has waited.
   kQueued = 6,
   // Never executed, because the deadline had passed. The rest of its series gets kSeriesEnded.
   kLateEndsSeries = 7,
@@ -400,28 +396,20 @@ struct EventMessage {
 };
 
 // Events of the cluster (cluster/events/README.md), between a proxy's control link and a data server. The
-// proxy sends the first. From kLevelOfEvents on.
+// proxy sends the first.
 struct EventsMessage {
   std::optional<std::uint64_t> digest;  // of all the sender's events; nullopt: more of them follow
   std::string_view records;
 };
 
-// What an EditMessage asks for. Servers of earlier releases know only the first values, and refuse the others
-// as malformed edits.
+// What an EditMessage asks for. The values 1 to 3 are not in use.
 enum class EditAsk : std::uint8_t {
   kEdit = 0,
-  // Sent by an earlier release, whose shards give up slots only while they are empty. It asked a shard to
-  // stay empty until `expected` has a successor (refused now), and asked the authority whether an edit in
-  // progress can still replace `expected`.
-  kCarefulEdit = 1,
-  kPromise = 2,
-  kIsSettled = 3,
-  // From kLevelOfMoves on.
-  kMovingEdit = 4,  // as kEdit; keys have to move, and all servers that the sender knows of can do that
+  kMovingEdit = 4,  // as kEdit, with what the sender knows about the servers whose keys may have to move
   kHandOver = 5,    // to the shard that decides: `payload` is a HandOver
   kArrival = 6,  // to a shard that is to get slots: `payload` is an entry for its log (PayloadKind::kArrival)
-  // From kLevelOfUsers on. To the shard that decides: `payload` is from encode_users_change. Without one, any
-  // shard answers kApplied once its replicas and callers support users.
+  // To the shard that decides: `payload` is from encode_users_change. Without one, any shard answers with the
+  // level that its replicas and callers support.
   kUsers = 7,
   // From kLevelOfClusterSettings on. To the shard that decides: `payload` is from ClusterSettings::encode, and is
   // accepted if its number follows the present one. Without one, any shard answers kApplied once it has stored
@@ -456,9 +444,7 @@ enum class EditStatus : std::uint8_t {
   kConflict = 1,  // the topology is not `expected`; the current one is sent with the result
   kRefused = 2,   // the edit is not possible; `message` says why
   kNotAuthority = 3,
-  // The rest are not answers to edits.
-  kPromised = 4,  // of an earlier release: to kPromise
-  kSettled = 5,   // to kIsSettled
+  // The values 4 and 5 are not in use.
   kNotReady = 6,  // ask again in a moment; `message` says why
 };
 
@@ -466,11 +452,10 @@ struct EditResultMessage {
   std::uint64_t request = 0;
   EditStatus status = EditStatus::kApplied;
   std::string message;
-  // The `ask` of the EditMessage, as the receiver understood it. Servers of earlier releases always answer
-  // kEdit.
+  // The `ask` of the EditMessage, as the receiver understood it: kEdit if it does not know that value.
   EditAsk ask = EditAsk::kEdit;
   // In answers to kArrival: what all replicas of the answering shard support. To kUsers without a payload:
-  // the level of the users that they and the shard's callers can read.
+  // what they and the shard's callers support.
   ReleaseLevel level = kFirstLevel;
 };
 

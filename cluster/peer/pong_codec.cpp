@@ -1,5 +1,4 @@
-// Encodes and decodes the PongMessage of messages.h. Each release has appended fields, and a peer of an older
-// release is sent only the fields that it knows.
+// Encodes and decodes the PongMessage of messages.h. A sender may leave out empty fields at the end.
 #include <algorithm>
 
 #include "cluster/peer/messages.h"
@@ -10,8 +9,7 @@ namespace ringhold {
 
 namespace {
 
-// This flag is stored in the top bit of a follower's lag, because older proxies refuse a pong with additional
-// bytes.
+// This flag is stored in the top bit of a follower's lag.
 constexpr std::uint64_t kNoVote = std::uint64_t{1} << 63U;
 constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
@@ -34,8 +32,7 @@ JobStatus read_job_texts(WireReader& in) {
   return job;
 }
 
-// Earlier releases support only one restore or import, so this writes the first. The full list follows later
-// in the pong.
+// The texts of the first job are repeated later in the pong, in the list of all jobs.
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
   out.varint(static_cast<std::uint64_t>(transfers.backup_at));
   out.u8(transfers.is_followed ? 1 : 0);
@@ -270,21 +267,8 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_flushes = message.flushes != FlushStats{} || message.usage;
-  const bool has_jobs = !message.transfers.jobs.empty() ||
-                        message.transfers.left_out_users != LeftOutUsers::kNone || has_flushes;
-  const bool has_long_waits = !message.long_waits.empty() || has_jobs;
-  const bool has_site = message.site != SiteFigures{} || has_long_waits;
-  const bool has_transfers = message.transfers != TransferFigures{} || has_site;
-  const bool has_tail = message.differs || message.differences > 0 || message.ping != 0 ||
-                        message.resident_bytes > 0 || has_transfers;
-  const bool is_first = message.log_level == kFirstLevel && message.waits.empty() &&
-                        message.databases.empty() && message.eviction.empty() && !message.is_busy &&
-                        !message.refuses_keys && !message.refuses_data && !has_tail;
-  if (message.expires == 0 && is_first) return;
   writer.varint(message.expires);
   writer.varint(message.average_ttl_ms);
-  if (is_first) return;
   writer.u8(message.log_level);
   writer.bytes(message.waits);
   writer.varint(message.databases.size());
@@ -295,22 +279,22 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   writer.varint(message.max_memory);
   writer.bytes(message.eviction);
   const int refused = (message.refuses_keys ? kRefusesKeys : 0) | (message.refuses_data ? kRefusesData : 0);
-  if (message.is_busy || refused != 0 || has_tail) writer.u8(message.is_busy ? 1 : 0);
-  if (refused != 0 || has_tail) writer.u8(static_cast<std::uint8_t>(refused));
-  if (!has_tail) return;
+  writer.u8(message.is_busy ? 1 : 0);
+  writer.u8(static_cast<std::uint8_t>(refused));
   writer.u8(message.differs ? 1 : 0);
   for (const std::uint64_t figure : {message.differences, message.ping, message.resident_bytes})
     writer.varint(figure);
-  if (has_transfers) write_transfers(writer, message.transfers);
-  if (has_site) write_site(writer, message.site);
-  if (has_long_waits) write_long_waits(writer, message.long_waits);
-  if (has_jobs) write_open_jobs(writer, message.transfers);
-  if (has_flushes) write_flushes(writer, message.flushes);
-  if (message.usage) write_usage(writer, *message.usage, message.transfers);
-  if (message.usage) write_contents(writer, message);
-  if (message.usage) write_memory_sizes(writer, message);
-  if (message.usage && message.cache) write_cache(writer, *message.cache);
-  if (!message.usage || message.members.empty()) return;
+  write_transfers(writer, message.transfers);
+  write_site(writer, message.site);
+  write_long_waits(writer, message.long_waits);
+  write_open_jobs(writer, message.transfers);
+  write_flushes(writer, message.flushes);
+  if (!message.usage) return;
+  write_usage(writer, *message.usage, message.transfers);
+  write_contents(writer, message);
+  write_memory_sizes(writer, message);
+  if (message.cache) write_cache(writer, *message.cache);
+  if (message.members.empty()) return;
   if (!message.cache) writer.u8(0);
   write_members(writer, message.members);
 }

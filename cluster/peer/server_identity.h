@@ -8,12 +8,11 @@
 
 namespace ringhold {
 
-// Returns the address that the server advertises, or nullopt if its release does not report it.
+// Returns the address that the server advertises, or nullopt if that is malformed.
 std::optional<Address> advertised_address(const WelcomeMessage& server);
 
-// Returns an error if `server` is not the server that advertises `wanted`. The check uses as much information
-// as the server's release reports. `topology` may be null.
-Result<void> check_server(const Address& wanted, const WelcomeMessage& server, const Topology* topology);
+// Returns an error if `server` is not the server that advertises `wanted`.
+Result<void> check_server(const Address& wanted, const WelcomeMessage& server);
 
 // Returns true if `wanted` may be another spelling of the server's address. That is the case if either is an
 // IP address, or if one name is the other name plus a domain.

@@ -153,8 +153,6 @@ class Core {
   bool removed() const { return removed_; }  // it is no longer a member, and has stopped
   // Everything that was committed by this time is applied here; nullopt if that is not known.
   std::optional<MonoTime> shown_until() const { return freshness_.shown_until(applied_); }
-  // Whether the leader runs an older release, whose heartbeats carry no CommitNews.
-  bool lacks_commit_news() const { return leading() == nullptr && lacks_commit_news_; }
   // The follower's progress, or null if there is no such replica. Leader only.
   const Progress* progress(ReplicaId peer) const;
   bool transferring() const;
@@ -293,7 +291,7 @@ class Core {
   void handle(const Message& message, const HeartbeatReply& reply);
   void send_round();
   CommitNews news_for(const Progress& peer) const;
-  void note_commit_news(const std::optional<CommitNews>& news);
+  void note_commit_news(const CommitNews& news);
   void compare_clocks(Progress& peer, const HeartbeatReply& reply);
   void update_lease();
   void answer_reads();
@@ -362,7 +360,6 @@ class Core {
   int elections_waited_ = 0;  // election time-outs in a row without a leader
   bool removed_ = false;
   Freshness freshness_;
-  bool lacks_commit_news_ = false;
   MonoTime started_at_;
   MonoTime no_lease_until_;  // after its machine was paused: see Timing::no_lease_after_pause
 

@@ -48,8 +48,8 @@ void Core::handle(const Message& message, const Heartbeat& heartbeat) {
     backoff_.set(heartbeat.silence, now_);
   }
   commit_to(heartbeat.commit);
-  note_commit_news(broken("lag-not-noticed") && heartbeat.news
-                       ? CommitNews{heartbeat.commit, heartbeat.news->age, heartbeat.news->heard}
+  note_commit_news(broken("lag-not-noticed")
+                       ? CommitNews{heartbeat.commit, heartbeat.news.age, heartbeat.news.heard}
                        : heartbeat.news);
   say_when(Until::kVoteIsDurable, message.from, HeartbeatReply{heartbeat.round, now_});
 }

@@ -52,11 +52,10 @@ CommitNews Core::news_for(const Progress& peer) const {
 
 // The leader's clock shows another time than this one's; but what it says was sent after it had heard this
 // replica, which knows when that spoke.
-void Core::note_commit_news(const std::optional<CommitNews>& news) {
-  lacks_commit_news_ = !news;
+void Core::note_commit_news(const CommitNews& news) {
   // Before it started, the clock may have been another one.
-  if (!news || !news->heard || *news->heard < started_at_ || *news->heard > now_) return;
-  freshness_.note(news->commit, *news->heard - news->age);
+  if (!news.heard || *news.heard < started_at_ || *news.heard > now_) return;
+  freshness_.note(news.commit, *news.heard - news.age);
 }
 
 // A machine that is stopped together with its clocks, as a guest is by its host, can notice that by one thing
@@ -82,8 +81,6 @@ void Core::handle(const Message& message, const HeartbeatReply& reply) {
   // Also one of a later term, which ends this one's.
   if (Progress* sender = peer_of(message.from)) compare_clocks(*sender, reply);
   Progress* peer = hear_peer(message);
-  if (peer != nullptr && reply.silence.count() > 0)
-    peer->excused_until = now_ + std::min(reply.silence, options_.timing.silence_max);
   if (peer == nullptr || reply.round <= peer->acked_round || reply.round > leading()->round) return;
   peer->acked_round = reply.round;
   peer->room = reply.room;
@@ -130,8 +127,7 @@ bool Core::has_recent_quorum(const Membership& members, MonoTime as_of) const {
   for (const Member& member : members.members()) {
     if (member.role != MemberRole::kVoter) continue;
     const auto it = leader.peers.find(member.id);
-    const bool of_late = it != leader.peers.end() &&
-                         (as_of - it->second.heard_at <= timeout || as_of < it->second.excused_until);
+    const bool of_late = it != leader.peers.end() && as_of - it->second.heard_at <= timeout;
     if (member.id == self() || of_late) ++heard;
   }
   return heard >= members.quorum();

@@ -97,7 +97,6 @@ void Core::handle(const PeerLost& event) {
   if (leader() == event.peer) leader_asks_ = {};
   if (former_leader_ == event.peer) former_leader_.reset();
   Progress* peer = peer_of(event.peer);
-  if (peer != nullptr) peer->excused_until = {};
   if (peer == nullptr || peer->state != Progress::State::kReplicate) return;
   peer->to_probe();
   // It is gone at the moment: the next heartbeat tries again.
@@ -110,7 +109,6 @@ Progress* Core::hear_peer(const Message& message) {
   Progress* peer = message.term == vote_.term ? peer_of(message.from) : nullptr;
   if (peer != nullptr) {
     peer->heard_at = now_;
-    peer->excused_until = {};
     judge_election(message.from);
   }
   return peer;

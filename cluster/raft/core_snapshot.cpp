@@ -82,8 +82,7 @@ void Core::handle(const SnapshotReady& event) {
   }
   peer->transfer->snapshot = event.snapshot;
   peer->transfer->went_on_at = peer->transfer->stage_began = now_;
-  peer->transfer->window_bytes =
-      options_.bounds.chunk_bytes * (event.queues_chunks ? options_.bounds.window_chunks : 1);
+  peer->transfer->window_bytes = options_.bounds.chunk_bytes * options_.bounds.window_chunks;
   offer(event.to, *peer->transfer);
 }
 
@@ -103,8 +102,7 @@ void Core::handle(const SnapshotFailed& event) {
 // during the transfer.
 void Core::ask_chunk(ReplicaId to, Progress& peer) {
   SnapshotTransfer& transfer = *peer.transfer;
-  // A replica that has received the whole snapshot may be silent while it frees its old keys. Before level
-  // 15, it is also silent while it loads.
+  // A replica that has received the whole snapshot may be silent while it frees its old keys.
   const bool has_all = transfer.snapshot && transfer.in_flight_bytes > 0 &&
                        transfer.next_offset + transfer.in_flight_bytes >= transfer.snapshot->bytes;
   const auto longest = options_.timing.election_max;

@@ -59,7 +59,6 @@ struct LogRead {
 struct SnapshotReady {
   ReplicaId to;
   SnapshotMeta snapshot;
-  bool queues_chunks = true;  // false: the receiver drops chunks that arrive while it stores one
 };
 struct SnapshotFailed {
   ReplicaId to;

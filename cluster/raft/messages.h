@@ -58,18 +58,17 @@ struct CommitNews {
 // Sent by a leader at regular intervals, on a connection of its own, so that it never waits behind large
 // messages.
 struct Heartbeat {
-  std::uint64_t round = 0;         // the leader knows when it sent each; 0: Core::sign_of_life
-  LogIndex commit;                 // at most what the receiver is known to have
-  std::optional<CommitNews> news;  // none: from an older release
+  std::uint64_t round = 0;  // the leader knows when it sent each; 0: Core::sign_of_life
+  LogIndex commit;          // at most what the receiver is known to have
+  CommitNews news;
   // Followers wait so much longer than usual for the sender, while their connections to it last: see
-  // ElectionBackoff. Releases before level 7 announce long commands by it.
+  // ElectionBackoff.
   std::chrono::microseconds silence{0};
 };
 struct HeartbeatReply {
   std::uint64_t round = 0;
-  std::optional<MonoTime> at;            // by the sender's clock; comes back as CommitNews::heard
-  std::chrono::microseconds silence{0};  // announced by releases before level 7
-  DiskRoom room = DiskRoom::kEnough;     // set by the shell
+  std::optional<MonoTime> at;         // by the sender's clock; comes back as CommitNews::heard
+  DiskRoom room = DiskRoom::kEnough;  // set by the shell
 };
 
 // Tells a follower to campaign at once (transfer of leadership, 3.10).
@@ -91,7 +90,6 @@ struct SnapshotReply {
   };
   Status status = Status::kGoOn;
   // Beyond the snapshot's size: the follower has all of it, and has loaded as many bytes as this is larger.
-  // Releases before level 15 ignore such a reply.
   std::uint64_t next_offset = 0;
   LogIndex match;
 };

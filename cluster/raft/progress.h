@@ -59,7 +59,6 @@ struct Progress {
   std::optional<MonoTime> forget_at;  // its removal is applied; until this time it still gets messages
 
   MonoTime heard_at;                    // the last message of this term from it
-  MonoTime excused_until;               // it has announced its silence
   std::uint64_t acked_round = 0;        // of heartbeats
   std::optional<MonoTime> lease_from;   // when that round was sent
   std::optional<MonoTime> answered_at;  // the last answer to one, by its own clock

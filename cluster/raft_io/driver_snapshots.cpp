@@ -37,7 +37,7 @@ void Driver::give_snapshot(raft::ReplicaId to) {
   // What stands in the log from behind it on must be there as well.
   if (newest != nullptr && newest->position.index.next() >= core_->log().first_index()) {
     snapshots_.pin(to, *newest);
-    return feed(raft::SnapshotReady{to, *newest, transport_->level_of(to) >= kLevelOfChunkWindow});
+    return feed(raft::SnapshotReady{to, *newest});
   }
   want_snapshot_.push_back(to);
   take_snapshot();

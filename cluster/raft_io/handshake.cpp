@@ -32,8 +32,8 @@ void write_message(ByteBuffer& out, const RaftHello& message) {
   writer.u8(static_cast<std::uint8_t>(message.channel));
   writer.u8(message.wanted ? 1 : 0);
   writer.bytes(message.address);
-  if (message.precision != kUsualPrecision || message.level != kFirstLevel) writer.u8(message.precision);
-  if (message.level != kFirstLevel) writer.u8(message.level);
+  writer.u8(message.precision);
+  writer.u8(message.level);
 }
 
 bool read_message(std::string_view body, RaftHello& message) {
@@ -49,8 +49,8 @@ bool read_message(std::string_view body, RaftHello& message) {
   message.channel = static_cast<Channel>(channel);
   if (!read_flag(in, message.wanted)) return false;
   message.address = in.bytes();
-  message.precision = in.left() > 0 ? in.u8() : kUsualPrecision;
-  message.level = in.left() > 0 ? in.u8() : kFirstLevel;
+  message.precision = in.u8();
+  message.level = in.u8();
   return in.ok() && message.address.size() <= limits::kRaftAddressBytesMax;
 }
 
@@ -59,7 +59,7 @@ void write_message(ByteBuffer& out, const RaftWelcome& message) {
   WireWriter writer(out);
   writer.u8(message.version);
   writer.id(message.replica.value);
-  if (message.level != kFirstLevel) writer.u8(message.level);
+  writer.u8(message.level);
 }
 
 bool read_message(std::string_view body, RaftWelcome& message) {
@@ -67,7 +67,7 @@ bool read_message(std::string_view body, RaftWelcome& message) {
   message.version = in.u8();
   if (message.version != kRaftProtocolVersion) return in.ok();
   message.replica = {in.id()};
-  message.level = in.left() > 0 ? in.u8() : kFirstLevel;
+  message.level = in.u8();
   return in.ok();
 }
 

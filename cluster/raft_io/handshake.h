@@ -27,8 +27,6 @@ inline constexpr std::uint8_t kRaftProtocolVersion = 1;
 // Bits of this host's widest floating-point numbers. Replicas must compute alike (INCRBYFLOAT), and hosts of
 // x86-64 (64) and arm64 (113) do not.
 inline constexpr std::uint8_t kOwnPrecision = std::numeric_limits<long double>::digits;
-// The usual precision is not sent, because the first release does not know the field.
-inline constexpr std::uint8_t kUsualPrecision = 64;
 
 struct RaftHello {
   std::uint8_t version = kRaftProtocolVersion;
@@ -43,7 +41,7 @@ struct RaftHello {
   bool wanted = true;
   std::string address;  // where `from` accepts such links
   std::uint8_t precision = kOwnPrecision;
-  ReleaseLevel level = kOwnLevel;  // of `from`; like the precision, the usual level is not sent
+  ReleaseLevel level = kOwnLevel;  // of `from`
 };
 
 // Sent at intervals to show that the replica is alive, and whether `wanted` has changed. Answered by

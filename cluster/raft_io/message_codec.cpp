@@ -85,10 +85,9 @@ void write_body(WireWriter& out, const raft::AppendReply& body) {
 void write_body(WireWriter& out, const raft::Heartbeat& body) {
   out.varint(body.round);
   out.varint(body.commit.value);
-  if (!body.news) return;
-  out.varint(body.news->commit.value);
-  out.varint(static_cast<std::uint64_t>(body.news->age.count()));
-  write_time(out, body.news->heard);
+  out.varint(body.news.commit.value);
+  out.varint(static_cast<std::uint64_t>(body.news.age.count()));
+  write_time(out, body.news.heard);
   if (body.silence.count() > 0) out.varint(static_cast<std::uint64_t>(body.silence.count()));
 }
 
@@ -96,9 +95,9 @@ void write_body(WireWriter& out, const raft::HeartbeatReply& body) {
   out.varint(body.round);
   if (!body.at) return;
   write_time(out, body.at);
-  if (body.silence.count() > 0 || body.room != raft::DiskRoom::kEnough)
-    out.varint(static_cast<std::uint64_t>(body.silence.count()));
-  if (body.room != raft::DiskRoom::kEnough) out.u8(static_cast<std::uint8_t>(body.room));
+  if (body.room == raft::DiskRoom::kEnough) return;
+  out.varint(0);  // This field is not in use.
+  out.u8(static_cast<std::uint8_t>(body.room));
 }
 
 void write_body(WireWriter& /*out*/, const raft::TimeoutNow& /*body*/) {}
@@ -223,18 +222,16 @@ void read_body(Reading& reading, raft::AppendReply& body) {
 void read_body(Reading& reading, raft::Heartbeat& body) {
   body.round = reading.in.varint();
   body.commit = reading.index();
-  if (reading.in.left() == 0) return;
-  raft::CommitNews& news = body.news.emplace();
-  news.commit = reading.index();
-  news.age = reading.micros();
-  news.heard = reading.time();
+  body.news.commit = reading.index();
+  body.news.age = reading.micros();
+  body.news.heard = reading.time();
   if (reading.in.left() > 0) body.silence = reading.micros();
 }
 
 void read_body(Reading& reading, raft::HeartbeatReply& body) {
   body.round = reading.in.varint();
   if (reading.in.left() > 0) body.at = reading.time();
-  if (reading.in.left() > 0) body.silence = reading.micros();
+  if (reading.in.left() > 0) reading.in.varint();  // This field is not in use.
   if (reading.in.left() > 0) body.room = reading.enumerator(raft::DiskRoom::kNone);
 }
 

@@ -69,8 +69,8 @@ struct Topology {
   std::vector<Shard> shards;  // ascending by name
   SlotTable slots{};          // the owner of each slot, as an index into `shards`
   std::string authority;      // the name of the shard that decides the next version
-  // The owner of each whole database, as an index into `shards`. Empty while some server or proxy runs a
-  // release before kLevelOfDatabases. Those for tenants are added when they are first needed.
+  // The owner of each whole database, as an index into `shards`. Empty until all servers have been up at
+  // once. Those for tenants are added when they are first needed.
   std::vector<std::uint16_t> databases = {};
   // The shard where each unit (slot.h) should be, as an index into `shards`. Empty if no unit has to move.
   std::vector<std::uint16_t> wanted = {};
@@ -103,8 +103,7 @@ struct Topology {
   const Shard& wanted_owner(Slot slot) const { return shards[wanted_of_unit(unit_of(slot))]; }
   TopologyVersion edited_at() const { return edited.is_none() ? version : edited; }
   std::uint32_t slots_to_move() const;  // and databases
-  // Whether no slot has ever moved with its keys, or has to. Releases before kLevelOfMoves can read such a
-  // topology.
+  // Whether no slot has ever moved with its keys, or has to. Such a topology has a shorter format.
   bool is_at_rest() const;
   const Shard* find_shard(std::string_view name) const;      // null if there is none
   const Shard* find_shard_at(const Address& address) const;  // by any replica's address
@@ -134,14 +133,14 @@ Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
 struct ShardNews {
   // Servers with a data directory that have identified themselves. One of them creates a new shard.
   std::vector<ShardFounder> founders;
-  // Whether all servers can move slots with their keys.
+  // Whether the request says which caches have keys to move (EditAsk::kMovingEdit).
   bool keys_can_move = false;
   // The names of the caches that are up, whose keys can move.
   std::vector<std::string> caches;
   // A removed shard, or the authority, that will never come back: its slots get new owners without their
   // keys.
   std::string forgotten;
-  // Whether all servers also support whole databases.
+  // Whether all servers are up, so that whole databases can be given their owners.
   bool know_databases = false;
   // The names of the caches that are down, and may come back with their keys.
   std::vector<std::string> absent_caches = {};
@@ -169,14 +168,6 @@ bool names_tenants(const Shards& shards) {
   return std::any_of(shards.begin(), shards.end(), [](const auto& shard) { return !shard.tenants.empty(); });
 }
 
-// Whether a shard in the list names that database, which releases before kLevelOfBalance cannot read.
-template <typename Shards>
-bool places_one_redis(const Shards& shards) {
-  return std::any_of(shards.begin(), shards.end(), [](const auto& shard) {
-    return std::count(shard.databases.begin(), shard.databases.end(), kOneRedis.number) > 0;
-  });
-}
-
 // Why the revision of `file`, which is in the long form, forbids applying it; empty if it has none, a higher
 // one, or changes nothing.
 std::string why_revision_refused(const Topology& current, const ServersFile& file);
@@ -198,7 +189,6 @@ struct HandOver {
   Id128 to;                // none: the hand-over was abandoned, and `from` serves its slots again
   SlotSet slots;
   // If `from` leaves, and these are its last slots, it stays in the topology until a hand-over without this.
-  // An authority of an earlier release ignores that.
   bool stays = false;
   bool operator==(const HandOver&) const = default;
 };

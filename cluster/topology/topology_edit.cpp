@@ -158,7 +158,7 @@ void deal_tenants(const Topology& topology, std::span<std::uint16_t> places) {
 // fewest; of several, to the first by name.
 void deal_databases(Topology& topology) {
   if (topology.databases.empty()) {
-    // Older releases could not read it.
+    // The format of a topology without databases has no place for them.
     for (Shard& shard : topology.shards) {
       shard.databases.clear();
       shard.tenants.clear();

@@ -206,10 +206,9 @@ void PeerLink::on_drained() {
   handler_.on_link_drained(*this);
 }
 
-// The server answers what it has received before it says Goodbye, so no outcome is left unknown. An older
-// release cannot be asked for that, and keeps the link.
+// The server answers what it has received before it says Goodbye, so no outcome is left unknown.
 bool PeerLink::on_outdated() {
-  if (up() && peer_level() >= kLevelOfLinkRenewal) {
+  if (up()) {
     write_message(output(), GoodbyeMessage{.is_renewal = true});
     flush();
   }
@@ -248,7 +247,6 @@ Result<void> PeerLink::handle(const Frame& frame) {
     PongMessage pong;
     if ((understood = read_message(frame.body, pong))) {
       peer_version_ = pong.version;
-      if (Result<void> same = check_identity_again(); !same) return same;
       is_busy_ = pong.is_busy;
       refuses_keys_ = pong.refuses_keys;
       refuses_data_ = pong.refuses_data;
@@ -328,21 +326,12 @@ bool PeerLink::is_alias_of(const WelcomeMessage& server) const {
 }
 
 Result<void> PeerLink::check_identity(const WelcomeMessage& server) {
-  Result<void> same = check_server(address(), server, topology_.current().get());
+  Result<void> same = check_server(address(), server);
   if (same.ok() || (options_.accepts_other && options_.accepts_other(server, is_alias_of(server)))) return {};
   answered_by_ = advertised_address(server);
   if (same.error().message != down_reason_)
     log::warn("closing the link to {}: {}", address().text(), same.error().message);
   return same;
-}
-
-// An older release is known only by its shard, which it may not have read from its disk at the Welcome.
-Result<void> PeerLink::check_identity_again() {
-  if (!welcome_.address.empty()) return {};
-  WelcomeMessage server = welcome_;
-  server.version = peer_version_;
-  server.leadership = leadership_;
-  return check_identity(server);
 }
 
 Result<void> PeerLink::handle_topology(std::string_view body) {

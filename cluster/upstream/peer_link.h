@@ -171,7 +171,6 @@ class PeerLink final : private StreamHandler {
   Result<void> handle_welcome(std::string_view body);
   bool is_alias_of(const WelcomeMessage& server) const;
   Result<void> check_identity(const WelcomeMessage& server);
-  Result<void> check_identity_again();
   Result<void> handle_topology(std::string_view body);
   Result<void> handle_remembered(std::string_view body);
   void note_log_time(UnixMs log_time);

@@ -20,7 +20,7 @@ namespace ringhold {
 namespace {
 
 constexpr std::string_view kNoPlace =
-    "ERR databases 1 to 15 are not available yet: upgrade all servers and proxies first";
+    "ERR databases 1 to 15 are not available yet: start all servers of the cluster first";
 
 }  // namespace
 

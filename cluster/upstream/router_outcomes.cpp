@@ -12,7 +12,6 @@
 #include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
-#include "common/command/lookup_error.h"
 #include "common/command/wait_time.h"
 #include "common/resp/memory_errors.h"
 
@@ -264,8 +263,6 @@ void Router::on_answer(UpstreamRequest& request, const TypedReply& reply) {
         reply.error == ErrorKind::kBuffersFull ? DeliveryEvent::kNoBuffer : DeliveryEvent::kRefused;
     if (handle(request, event, reason) != NextStep::kPassError) return;
   }
-  if (reply.error == ErrorKind::kUnknownCommand && request.row->has(kAcrossShards))
-    return fail(request, kCrossSlotUntilUpgrade);
   if (request.may_wait()) acknowledge_wakeup(request, reply.bytes);
   // These answers leave no record. An inquiry uses the stamp up, so that the other copy can take nothing.
   if (request.delivery.has_stray_copy && !request.delivery.is_inquiry &&

@@ -14,9 +14,7 @@ control::ServerFacts facts_of(const PeerLink& link, const std::optional<PongMess
   facts.version = link.peer_version();
   facts.remembers = link.peer_remembers();
   facts.remembered = link.remembered();
-  facts.level = link.peer_level();
-  if (pong)
-    facts.holds = {pong->replica, pong->shard, pong->applied, pong->keys, pong->log_level, pong->cache};
+  if (pong) facts.holds = {pong->replica, pong->shard, pong->applied, pong->keys, pong->cache};
   return facts;
 }
 

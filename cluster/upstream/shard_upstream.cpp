@@ -22,15 +22,13 @@ namespace ringhold {
 
 namespace {
 
-// Values of Delivery::reply_keeper. All others stand for one cache.
-constexpr std::uint64_t kKeptByNobody = 0;
+// A value of Delivery::reply_keeper. All higher ones stand for one cache.
 constexpr std::uint64_t kKeptByLog = 1;
 
 // Returns null if the server can execute the request. A chain may be retried after its slots have moved to a
-// cache, or to an older release.
-const char* why_too_old(const PeerLink& link, const UpstreamRequest& request) {
-  const bool keeps_reads = link.peer_level() >= kLevelOfKeptReads && link.leadership().term != 0;
-  if (request.attempt.chain == StampSharing::kNone || keeps_reads) return nullptr;
+// cache.
+const char* why_unfit(const PeerLink& link, const UpstreamRequest& request) {
+  if (request.attempt.chain == StampSharing::kNone || link.leadership().term != 0) return nullptr;
   return "it cannot tell what this command has read before";
 }
 
@@ -300,7 +298,7 @@ bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
 }
 
 bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) {
-  if (const char* why = lane.link->up() ? why_too_old(*lane.link, request) : nullptr) {
+  if (const char* why = lane.link->up() ? why_unfit(*lane.link, request) : nullptr) {
     refuse(request, why);
     return true;
   }
@@ -503,14 +501,13 @@ void ShardUpstream::prepare_wait(const Lane& lane, UpstreamRequest& request, Com
 // The replies of durable shards move with their slots. Those of a cache stay in its process.
 std::uint64_t ShardUpstream::reply_keeper(const Lane& lane) const {
   if (lane.link->leadership().term > 0) return kKeptByLog;
-  return lane.link->peer_level() >= kLevelOfKeptTakes ? std::hash<std::string>()(shard()) | 2U
-                                                      : kKeptByNobody;
+  return std::hash<std::string>()(shard()) | 2U;
 }
 
 void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, CommandMessage& message) {
   Delivery& delivery = request.delivery;
   const std::uint64_t keeper = reply_keeper(lane);
-  if (keeper != kKeptByLog && keeper != kKeptByNobody) {
+  if (keeper != kKeptByLog) {
     message.session = request.stamp.session;
     message.sequence = request.stamp.sequence;
   }
@@ -518,7 +515,7 @@ void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, Comma
     message.deadline = lane.link->log_time() + (limits::kTakeArrivesWithin + request.transfer_time()).count();
   if (keeper == kKeptByLog && delivery.lost_link != 0 && delivery.lost_link != lane.link->id())
     delivery.has_stray_copy = true;
-  const bool is_kept = keeper == std::exchange(delivery.reply_keeper, keeper) && keeper != kKeptByNobody &&
+  const bool is_kept = keeper == std::exchange(delivery.reply_keeper, keeper) &&
                        world_.clock.turn_time() <= delivery.reply_kept_until;
   if (delivery.reply_kept_until == MonoTime() || is_kept) return;
   delivery.reply_kept_until = {};

@@ -132,13 +132,9 @@ class ShardUpstream final : private PeerLinkHandler {
   std::string why_parked(const UpstreamRequest& request) const;
   // Whether the shard is durable, so that its writes have stamps and can be sent again.
   bool is_durable() const { return term_ > 0; }
-  // Whether all its replicas understand chains, and have room for them.
+  // Whether its log can keep the replies of chains, and has room for them.
   bool keeps_reads() const {
-    return is_durable() && log_level_ >= kLevelOfKeptReads && world_.clock.turn_time() >= no_chains_until_;
-  }
-  // False while there is no link to it.
-  bool leader_has_level(ReleaseLevel level) const {
-    return is_open(lanes_.front()) && lanes_.front().link->peer_level() >= level;
+    return is_durable() && log_level_ >= kOldestPeerLevel && world_.clock.turn_time() >= no_chains_until_;
   }
   // Gives the request the next number of this loop's session. Its deadline is set when it is first written.
   void give_stamp(UpstreamRequest& request) {

@@ -121,9 +121,7 @@ void SpreadWait::store_key_reply(KeyWait& key, const TypedReply& answer) {
       std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
   if (is_counted && (reply_bytes_ + reply.size() > bytes_max || !hooks_.reserve(reply.size())))
     row_.is_write() ? void(refusal_error_ = kNoBufferMemory) : void(reply = reply_too_large(true));
-  const bool is_unknown = answer.error == ErrorKind::kUnknownCommand;
-  key = {State::kAnswered, is_unknown ? fmt::format("-{}\r\n", kCrossSlotUntilUpgrade) : std::string(reply),
-         answer.outcome};
+  key = {State::kAnswered, std::string(reply), answer.outcome};
   reply_bytes_ += key.reply.size();
 }
 

@@ -21,8 +21,7 @@ void SpreadWait::watch_unasked_keys() {
   for (std::size_t index = 0; index < keys_.size() && keys_[index].state != State::kOffered; ++index) {
     if (keys_[index].state != State::kUnasked) continue;
     const ShardUpstream* upstream = router_.upstream_of(slot_of(per_key_commands_.key(index)));
-    if (!may_share || keys_[index].needs_own_offer || upstream == nullptr ||
-        !upstream->leader_has_level(kLevelOfShardOffers)) {
+    if (!may_share || keys_[index].needs_own_offer || upstream == nullptr) {
       watch_key(index);
       continue;
     }
@@ -72,13 +71,11 @@ void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::
   key.was_checked = offer.is_over = true;
 }
 
-// A nil reply means that one of the keys has moved. An error may come from a new leader of an older release,
-// which rejects a request for several keys as malformed.
+// A nil reply means that one of the keys has moved.
 void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
-  if (!reply.is_error() || text_of_error(reply.bytes) == kMalformedTurn)
-    return release_keys(tag, /*need_own_offers=*/reply.is_error());
+  if (!reply.is_error()) return release_keys(tag, /*need_own_offers=*/false);
   offer.is_over = true;
   // The command ends at this key at the latest, so the later keys need no answer.
   const auto first = std::ranges::find(keys_, tag, &KeyWait::shard_offer);

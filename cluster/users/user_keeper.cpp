@@ -159,7 +159,7 @@ void UserKeeper::proceed() {
   if (queued_changes_.empty()) return publisher_.reset();
   Change& change = queued_changes_.front();
   const MonoTime now = world_.clock.turn_time();
-  if (is_asking_ && publisher_->has_asked()) change.may_have_succeeded = true;
+  if (is_asking_) change.may_have_succeeded = true;
   if (now >= change.deadline) return give_up();
   proceed_timer_->start(change.deadline - now);
   if (publisher_ != nullptr && publisher_->is_outdated()) {

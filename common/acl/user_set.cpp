@@ -81,11 +81,6 @@ void forget_excess_names(UserSet& set, const std::function<bool(std::string_view
 
 }  // namespace
 
-ReleaseLevel level_of_users(std::string_view encoded) {
-  if (encoded.empty()) return kFirstLevel;
-  return encoded.size() > limits::kUsersBytesMax ? kLevelOfLargeUsers : kLevelOfUsers;
-}
-
 Result<void> check_user_name(std::string_view name) {
   if (name.find_first_of(kBlanks) != std::string_view::npos)
     return Error{"Usernames can't contain spaces or null characters"};

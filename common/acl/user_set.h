@@ -14,7 +14,6 @@
 
 #include "common/acl/user.h"
 #include "common/base/ids.h"
-#include "common/base/release_level.h"
 #include "common/status/job_status.h"
 #include "common/tenants/tenants.h"
 
@@ -100,8 +99,6 @@ struct UserSet {
 
 using UserSetPtr = std::shared_ptr<const UserSet>;
 
-// Returns the release level that a process needs to read a topology with these encoded users.
-ReleaseLevel level_of_users(std::string_view encoded);
 Result<void> check_user_name(std::string_view name);
 // Parses "sha256:HASH", and returns it in lower case.
 Result<std::string> parse_key_hash(std::string_view text);

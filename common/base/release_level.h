@@ -103,5 +103,10 @@ inline constexpr ReleaseLevel kOldestPeerLevel = 16;
 inline constexpr const char* kPeerIsTooOld =
     "runs a release before 0.4.0, which this release cannot work with: upgrade the cluster to 0.4.0 first, "
     "or stop the whole cluster and start it with this release";
+// A leader of release 0.4.0 raises its log only once it has heard from all its replicas. Until then, migrations,
+// transactions across shards and the transfer tools wait for that shard.
+inline constexpr const char* kLogIsTooOld =
+    "has a replica that has not run release 0.4.0 yet: start it with 0.4.0, or stop the whole cluster and "
+    "start it with this release";
 
 }  // namespace ringhold

@@ -14,9 +14,6 @@ namespace ringhold {
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot; databases 1 to 15 (SELECT), and a proxy's "
     "--one-redis address, take any keys together";
-inline constexpr std::string_view kCrossSlotUntilUpgrade =
-    "CROSSSLOT Keys in request don't hash to the same slot, and not all data servers take such keys together "
-    "yet: upgrade them first";
 
 // What keeps a command from being executed for a time.
 inline constexpr std::string_view kBusy =

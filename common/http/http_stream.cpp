@@ -189,7 +189,6 @@ void HttpStream::give_to_session() {
 // From the reply to the response, as far as there is reply and room.
 bool HttpStream::translate() {
   if (output().empty()) return false;
-  if (ask_for_whole()) return true;
   const auto progress = translator_.step(output(), outer_->output(), limits::slow_reply_piece_bytes);
   progress_at_ = world_.clock.turn_time();
   if (progress == ReplyTranslator::Progress::kNeedMore) return false;

@@ -107,7 +107,6 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   void take_body(std::string_view piece);
   void finish_request();
   void give_to_session();
-  bool ask_for_whole();
   bool translate();
   bool translate_preparation();
   void finish_response();

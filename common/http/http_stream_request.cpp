@@ -212,14 +212,4 @@ void HttpStream::finish_request() {
   give_to_session();
 }
 
-// Whether the reply says that the data server knows no ranges: then the same is asked without one.
-bool HttpStream::ask_for_whole() {
-  if (plan_.range_words == 0 || output().view() != kSyntaxErrorReply) return false;
-  output().clear();
-  plan_.before.resize(plan_.before.size() - std::exchange(plan_.range_words, 0));
-  append_command(input(), plan_.before);
-  give_to_session();
-  return true;
-}
-
 }  // namespace ringhold

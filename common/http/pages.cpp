@@ -11,14 +11,6 @@ namespace ringhold {
 namespace {
 
 constexpr std::string_view kManualPrefix = "/docs/";
-// Pages of earlier releases, whose addresses may be in bookmarks and runbooks.
-struct MovedPage {
-  std::string_view from;
-  std::string_view to;
-};
-constexpr MovedPage kMovedPages[] = {{"replicas.md", "replication"},
-                                     {"ring.md", "concepts"},
-                                     {"differences-from-redis.md", "redis-compatibility"}};
 
 // These headers limit the damage that injected text can do. A page runs only scripts from this server, and
 // cannot turn text into markup. No other page can frame it or keep a handle to its window. The page's URL may
@@ -70,13 +62,6 @@ std::optional<HttpAnswer> dashboard_answer(std::string_view name, const HttpPage
 std::optional<HttpAnswer> manual_answer(std::string_view name, const HttpPages& pages) {
   const bool is_file = name.find('.') != std::string_view::npos;
   const std::string file = is_file ? std::string(name) : std::string(name.empty() ? "index" : name) + ".md";
-  for (const MovedPage& moved : kMovedPages) {
-    if (file != moved.from || pages.manual_file == nullptr) continue;
-    const std::string path = fmt::format("{}{}", moved.to, is_file ? ".md" : "");
-    return HttpAnswer{.status = 301,
-                      .body = fmt::format("this page is now {}\n", path),
-                      .more = fmt::format("Location: {}\r\n", path)};
-  }
   const std::string_view bytes = file_of(pages.manual_file, file);
   if (bytes.empty()) return refusal(404, fmt::format("the manual has no page '{}'", printable(name)));
   return is_file ? file_answer(file, bytes) : dashboard_answer("manual.html", pages);

@@ -169,7 +169,6 @@ void add_range(const HttpRequest& request, HttpPlan& plan) {
     words.emplace_back("IFRANGE");
     words.push_back(std::move(*tag));
   }
-  plan.range_words = words.size();
   plan.before.insert(plan.before.end(), words.begin(), words.end());
 }
 

@@ -47,10 +47,6 @@ struct HttpPlan {
   std::vector<std::string> after;
   bool takes_body = false;
   std::optional<std::uint64_t> whole_bytes;  // the body's length according to Content-Range
-  // The number of arguments at the end of `before` that ask for a part of the value. Data servers of the
-  // first release do not support them: the command is then repeated without them, and returns the whole
-  // value.
-  std::size_t range_words = 0;
   ReplyForm form = ReplyForm::kRead;
   std::optional<std::uint8_t> database;  // the command's database; nullopt if it has no keys
   bool needs_role = true;                // false: also allowed without authentication

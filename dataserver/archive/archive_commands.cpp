@@ -95,9 +95,6 @@ void ArchiveCommands::describe(const Done& done) {
 void ArchiveCommands::acknowledge(std::string_view encoded, const Done& done) {
   std::optional<ArchiveAck> ack = decode_archive_ack(encoded);
   if (!ack) return reply_error(done, kMalformedArchive);
-  if (shard_.state().level() < kLevelOfArchives)
-    return reply_error(done,
-                       "TRYAGAIN not all replicas of this shard know backups yet: upgrade the others first");
   if (shard_.disk_room() == raft::DiskRoom::kNone)
     return reply_error(done, "TRYAGAIN the disk of this shard is full, and its reserve is used up");
   ack->time = std::max(ack->time, shard_.clock().fresh());

@@ -21,8 +21,8 @@ constexpr std::uint64_t kOnlyValue = 1;
 
 void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   INVARIANT(!is_full());
-  const BackupKey about{entry.type(), std::min(entry.deadline(), deadline_max_), entry.idle_s(log_time),
-                        database, entry.has_field_deadlines()};
+  const BackupKey about{entry.type(), entry.deadline(), entry.idle_s(log_time), database,
+                        entry.has_field_deadlines()};
   if (expanded_bytes(entry) <= limits::backup_part_bytes) {
     encoder_.begin_record(about, entry.key());
     visit_items(entry, [this](std::string_view item) { encoder_.item(item); });

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,8 +33,6 @@ class KeyPacker {
  public:
   // Idle times are relative to `log_time`.
   void add(const Entry& entry, Database database, UnixMs log_time);
-  // Later deadlines are packed as this one.
-  void set_deadline_max(UnixMs deadline) { deadline_max_ = deadline; }
   // Whether there is enough data for a piece.
   bool is_full() const;
   // Whether the last value that was added comes in parts, and not all have been taken.
@@ -51,7 +48,6 @@ class KeyPacker {
   EntriesEncoder part_;              // for large_
   std::size_t held_ = 0;             // memory held by large_
   std::optional<ItemReader> large_;  // the table that is being read
-  UnixMs deadline_max_ = std::numeric_limits<UnixMs>::max();
 };
 
 // Packs whole keys of database 0 into one text, which unpack_keys() reads.

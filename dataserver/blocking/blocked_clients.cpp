@@ -9,7 +9,6 @@
 #include "common/command/effects.h"
 #include "common/command/envelopes.h"
 #include "common/command/error_text.h"
-#include "common/command/lookup_error.h"
 #include "common/command/stream_options.h"
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
@@ -72,11 +71,8 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   std::vector<std::string_view> received;
   INVARIANT(decode_arguments(held.encoded, received));
   const WaitingCommand command = unwrap_waiting(*find_command(received).row, received);
-  // Waiting on keys of several slots depends on the level, because the next leader must also understand the
-  // internal pop command that follows.
-  if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
-    const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
-    outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
+  if (command.row == nullptr) {
+    outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(kMalformedTurn)});
     return deliver_outcomes_soon();
   }
   const Id id = enqueue(command, held, handler, request);

@@ -84,23 +84,19 @@ void Authority::handle(const EditMessage& message, const Done& done) {
   };
   switch (message.ask) {
     case EditAsk::kEdit:
-    case EditAsk::kCarefulEdit:
     case EditAsk::kMovingEdit:
       queued_edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kUsers:
-      if (message.payload.empty()) return done(describe_users_support(message.request));
+      if (message.payload.empty()) return done(describe_level(message.request));
       queued_edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
     case EditAsk::kSettings:
       if (message.payload.empty()) return report_when_stored(message.expected, reply);
       queued_edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
-    case EditAsk::kPromise:
     case EditAsk::kArrival:
       return reply(EditStatus::kRefused, {});
-    case EditAsk::kIsSettled:
-      return report_whether_settled(message.expected, reply);
     case EditAsk::kHandOver:
       if (const auto hand_over = decode_hand_over(message.payload); hand_over) {
         queued_hand_overs_.emplace_back(*hand_over, reply);
@@ -134,15 +130,9 @@ void Authority::decide_edit(Edit edit) {
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
-  const auto* first = std::get_if<control::Found>(&decision);
-  const Topology& next = first != nullptr ? first->topology : std::get<control::Succeed>(decision).next;
-  // Every connected proxy and server is sent the topology, so all of them must be able to read it.
-  if (const std::string old = places_one_redis(next.shards) ? hooks_.find_older_peer(kLevelOfBalance) : "";
-      !old.empty()) {
-    return edit.reply(EditStatus::kNotAuthority,
-                      fmt::format("the release of {} cannot place \"one-redis\": upgrade it", old));
-  }
-  if (first != nullptr) return bootstrap(next, edit.reply);
+  if (const auto* first = std::get_if<control::Found>(&decision))
+    return bootstrap(first->topology, edit.reply);
+  const Topology& next = std::get<control::Succeed>(decision).next;
   log_difference(*topology_.current(), next);
   commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);
@@ -182,18 +172,11 @@ void Authority::commit_or_answer(const control::Decision& decision, const Reply&
   });
 }
 
-EditResultMessage Authority::describe_users_support(std::uint64_t request) const {
-  const auto older_than = [this](ReleaseLevel level) {
-    return shard_.state().level() < level ? "a replica of its shard" : hooks_.find_older_peer(level);
-  };
-  if (const std::string old = older_than(kLevelOfUsers); !old.empty()) {
-    return {request, EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old),
-            EditAsk::kUsers};
-  }
-  if (older_than(kLevelOfClusterSettings).empty())
-    return {request, EditStatus::kApplied, "", EditAsk::kUsers, kLevelOfClusterSettings};
-  return {request, EditStatus::kApplied, "", EditAsk::kUsers,
-          older_than(kLevelOfLargeUsers).empty() ? kLevelOfLargeUsers : kLevelOfUsers};
+EditResultMessage Authority::describe_level(std::uint64_t request) const {
+  const ReleaseLevel level = shard_.state().level();
+  if (level < kOldestPeerLevel)
+    return {request, EditStatus::kNotReady, "it does not know the level of its shard yet", EditAsk::kUsers};
+  return {request, EditStatus::kApplied, "", EditAsk::kUsers, std::min(level, hooks_.least_peer_level())};
 }
 
 // Answers kApplied if the shard keeps the topology through a failover or a restart. The leadership is confirmed
@@ -297,27 +280,6 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
       }
       decide_next();
     });
-  });
-}
-
-// This serves shards of earlier releases. Such a shard promises to stay empty, and then serves no keys until
-// it knows that no earlier edit can still take its slots. The answer must be valid at the time of the
-// question, so leadership is confirmed first: a deposed leader does not know its successor's decisions.
-// Proposals of earlier leaders that are not in the log by now never will be.
-void Authority::report_whether_settled(TopologyVersion version, const Reply& reply) const {
-  const auto answer = [this, version, reply](bool decides) {
-    if (version < topology_.version()) return reply(EditStatus::kConflict, {});
-    if (!decides || topology_.version() != version)
-      return reply(EditStatus::kNotReady, "it is not the leader of the authority");
-    if (is_deciding_) return reply(EditStatus::kNotReady, "an edit is in progress");
-    reply(EditStatus::kSettled, {});
-  };
-  const bool decides = is_of_authority(decider());
-  if (durable_ == nullptr) return answer(decides);
-  if (!decides || !shard_.leads()) return answer(false);
-  shard_.confirm_reads([this, answer](bool leads) {
-    // Deferred, so that a topology that has just been applied is adopted first.
-    world_.scheduler.defer([answer, leads] { answer(leads); });
   });
 }
 

@@ -32,9 +32,8 @@ class Authority {
     // Writes a new cluster's first topology to the log. See Joiner::bootstrap_cluster(). Called only on a
     // durable shard.
     std::function<void(Topology topology, std::function<void(bool is_created)> done)> bootstrap_cluster;
-    // Returns the name of a connected proxy or server that does not support `level`, or an empty string if
-    // all support it.
-    std::function<std::string(ReleaseLevel level)> find_older_peer;
+    // Returns the lowest level of the connected proxies and servers.
+    std::function<ReleaseLevel()> least_peer_level;
   };
   // `durable` points to the same object as `shard`, or is null on a cache.
   Authority(const World& world, LocalShard& shard, DurableShard* durable, Hooks hooks);
@@ -65,14 +64,13 @@ class Authority {
   void decide_next();
   void decide_edit(Edit edit);
   void commit_or_answer(const control::Decision& decision, const Reply& reply);
-  EditResultMessage describe_users_support(std::uint64_t request) const;
+  EditResultMessage describe_level(std::uint64_t request) const;
   void bootstrap(const Topology& topology, const Reply& reply);
   std::chrono::microseconds hand_over_delay() const;
   void settle_hand_overs();
   void commit(const Topology& next, const Reply& reply);
   void commit_by_log(const Topology& next, const Reply& reply);
   void report_when_stored(TopologyVersion version, const Reply& reply) const;
-  void report_whether_settled(TopologyVersion version, const Reply& reply) const;
 
   World world_;
   LocalShard& shard_;

@@ -51,10 +51,9 @@ bool ReplyCopy::continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size
   return true;
 }
 
-// Omits the reply if its slot is not moving. An older receiver gets all replies now, because it would not
-// accept them later, when their slots move.
+// Omits the reply if its slot is not moving.
 std::string_view ReplyCopy::reply_to_send(const ReplyRecords::Record& record) const {
-  const bool stays = record.unit && !slots_[*record.unit] && target_level_ >= kLevelOfRepliesAhead;
+  const bool stays = record.unit && !slots_[*record.unit];
   return stays ? std::string_view() : record.reply;
 }
 

@@ -19,8 +19,7 @@ namespace ringhold {
 
 class ReplyCopy {
  public:
-  // `records` must outlive this object. `target` is the level of the receiving shard. A shard below
-  // kLevelOfRepliesAhead must get all replies in a single piece.
+  // `records` must outlive this object. `target` is the level of the receiving shard.
   ReplyCopy(const ReplyRecords& records, const SlotSet& slots, ReleaseLevel target)
       : records_(records), slots_(slots), target_level_(target) {}
 

@@ -3,7 +3,6 @@
 #include <xxhash.h>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -36,15 +35,8 @@ void Shipment::Step::put_into(Arrival& arrival) const {
 Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
     : shard_(shard),
       slots_(slots),
-      target_level_(target),
       key_copy_(shard.store(), slots),
-      reply_copy_(shard.state().records(), slots, target) {
-  key_copy_.set_target_level(target);
-}
-
-bool Shipment::target_accepts_early_replies() const {
-  return target_level_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
-}
+      reply_copy_(shard.state().records(), slots, target) {}
 
 // The recorded replies are not sent until every key has been sent once. Most of them expire or are dropped
 // within a short time, so sending them earlier would be wasted.
@@ -60,18 +52,15 @@ Shipment::Step Shipment::next(bool is_fenced) {
         bytes_allowed_after_fence(std::max(limits::move_changed_bytes_max, limits::move_replies_bytes_max));
     pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
-  take_keys(step, target_level_ >= kLevelOfRepliesAhead ? pieces : 1);
+  take_keys(step, pieces);
   if (!key_copy_.has_scanned_all()) {
     rounds_ = 0;
     return step;
   }
-  if (target_accepts_early_replies()) {
+  if (is_fenced || !broken("replies-behind-fence"))
     step.replies = reply_copy_.next(pieces * limits::move_piece_bytes);
-  } else if (is_fenced && key_copy_.is_done()) {
-    step.replies = reply_copy_.next(std::numeric_limits<std::size_t>::max());
-  }
   last_step_bytes_ += step.replies.size();
-  const bool takes_all = key_copy_.is_done() && (reply_copy_.is_done() || !target_accepts_early_replies());
+  const bool takes_all = key_copy_.is_done() && reply_copy_.is_done();
   rounds_ = takes_all ? rounds_ + 1 : 0;
   step.is_last = is_fenced && takes_all;
   take_functions(step);
@@ -101,8 +90,7 @@ void Shipment::take_keys(Step& step, std::size_t pieces) {
 
 bool Shipment::has_large_functions() const {
   const FunctionLibraries& functions = shard_.state().functions();
-  return target_level_ >= kLevelOfRepliesAhead &&
-         functions.bytes() > bytes_allowed_after_fence(limits::move_changed_bytes_max) &&
+  return functions.bytes() > bytes_allowed_after_fence(limits::move_changed_bytes_max) &&
          sent_functions_version_ != functions.version();
 }
 
@@ -153,13 +141,13 @@ void Shipment::take_scripts(Step& step) {
 bool Shipment::is_nearly_done() const {
   return key_copy_.is_nearly_done() && key_copy_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
-         (!target_accepts_early_replies() ||
+         (broken("replies-behind-fence") ||
           reply_copy_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
          !has_large_scripts();
 }
 
 std::size_t Shipment::bytes_left() const {
-  return key_copy_.changed_bytes() + (target_accepts_early_replies() ? reply_copy_.bytes_left() : 0);
+  return key_copy_.changed_bytes() + reply_copy_.bytes_left();
 }
 
 }  // namespace ringhold

@@ -57,8 +57,6 @@ class Shipment {
   const SlotCopy& keys() const { return key_copy_; }
 
  private:
-  // Returns true if the target accepts recorded replies before the slots are frozen.
-  bool target_accepts_early_replies() const;
   // Returns how many bytes of one kind of data may still be unsent when the slots are frozen for their
   // hand-over.
   std::size_t bytes_allowed_after_fence(std::size_t limit) const {
@@ -75,7 +73,6 @@ class Shipment {
 
   LocalShard& shard_;
   SlotSet slots_;
-  ReleaseLevel target_level_;
   SlotCopy key_copy_;     // Produces the keys that are left to send.
   ReplyCopy reply_copy_;  // Produces the recorded replies that are left to send.
   std::optional<std::uint64_t> sent_functions_version_;  // The version of the functions that were sent.

@@ -29,16 +29,6 @@ SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(s
   store_.observe(*this, kChanges);
 }
 
-void SlotCopy::set_target_level(ReleaseLevel level) {
-  // Limit the expiry times for an older receiver. It adds the clock difference to each of them, which could
-  // otherwise overflow.
-  if (level < kLevelOfMovedTimes)
-    packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
-  // Below kLevelOfOneOrder, a set may contain a member twice, which the receiver stores only once. Edits
-  // would not apply correctly then.
-  sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder;
-}
-
 void SlotCopy::go_to_slot(std::uint32_t from) {
   while (from < kAllSlots && !is_moving(from)) ++from;
   position_ = {from, 0};
@@ -108,7 +98,7 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
 void SlotCopy::pack(const Entry& entry, Database database, UnixMs log_time) {
   packer_.add(entry, database, log_time);
   if (packer_.has_parts()) split_key_ = {database, std::string(entry.key())};
-  if (sends_edits_) followed_.follow(entry, database);
+  followed_.follow(entry, database);
 }
 
 void SlotCopy::scan_some_keys(UnixMs log_time) {

@@ -2,8 +2,7 @@
 //
 // Each key is sent when the scan reaches it, and again whenever it has changed since. The receiver keeps the
 // last version. So no snapshot is needed: once writes have stopped and everything is sent, both sides are
-// equal. When a large value changes, only the edits are sent (followed_values.h), if the receiver supports
-// edits.
+// equal. When a large value changes, only the edits are sent (followed_values.h).
 #pragma once
 
 #include <cstdint>
@@ -36,8 +35,6 @@ class SlotCopy final : private KeyObserver {
     // Fills `arrival` with views into this piece.
     void put_into(Arrival& arrival) const;
   };
-  // Sets the receiver's level, which defaults to kFirstLevel. Call this before the first piece.
-  void set_target_level(ReleaseLevel level);
   // Precondition: !is_done()
   Piece next(UnixMs log_time);
   bool is_done() const {
@@ -88,7 +85,6 @@ class SlotCopy final : private KeyObserver {
   std::optional<NamedKey> split_key_;  // The key whose value `packer_` has split into parts.
   // The large values for which only edits are sent. None of these values is in `changed_keys_`.
   FollowedValues followed_{store_};
-  bool sends_edits_ = false;
   bool has_unsent_edits_ = false;
   bool packs_changed_ = false;  // True once all keys from the scan have left `packer_`.
   bool begins_again_ = false;

@@ -32,8 +32,6 @@ bool SlotImporter::has_enough_voters(const Arrival& arrival, const raft::Members
 std::string SlotImporter::why_not_ready(const Arrival& arrival) {
   const std::string self = shard_.placement().self().text();
   if (shard_.serving_term() == 0) return fmt::format("{} does not lead its shard, or not yet", self);
-  if (shard_.state().level() < kLevelOfMoves)
-    return fmt::format("not all replicas of the shard of {} know that slots can move: upgrade them", self);
   const TopologyPtr& topology = shard_.state().moves().topology();
   if (shard_.served_shard().is_none() || topology == nullptr || topology->version < arrival.version)
     return fmt::format("{} has not heard of topology {} yet", self, arrival.version.text());

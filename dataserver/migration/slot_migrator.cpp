@@ -335,9 +335,7 @@ void SlotMigrator::begin_attempt() {
 }
 
 void SlotMigrator::send_next_message() {
-  // The first releases with streams do not report their level.
-  const ReleaseLevel level = std::max(attempt_.target_level, kLevelOfStreams);
-  if (!can_hold(level, needs_of(shard_.store())) && !attempt_.shipment->keys().is_done()) {
+  if (!can_hold(attempt_.target_level, needs_of(shard_.store())) && !attempt_.shipment->keys().is_done()) {
     give_up_attempt("the other shard cannot hold all kinds of values of this one yet: upgrade its servers");
     return end_step();
   }
@@ -351,7 +349,7 @@ void SlotMigrator::send_next_message() {
   // send the data.
   send(kind, [this, shared = std::make_shared<const Shipment::Step>(std::move(step))](Arrival& arrival) {
     shared->put_into(arrival);
-    if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken("hand-over-without-time"))
+    if (shared->is_last && !broken("hand-over-without-time"))
       arrival.archive_time = std::max(arrival.log_time, shard_.archive_time());
     return encode_payload(arrival);
   });
@@ -380,6 +378,8 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
 }
 
 void SlotMigrator::on_accepted(MoveStep step, ReleaseLevel target_level) {
+  if (target_level < kOldestPeerLevel)
+    return give_up_attempt(fmt::format("the other shard {}", kLogIsTooOld));
   mover_.on_taken(step);
   attempt_.target_level = target_level;
   if (step == MoveStep::kOpen)
@@ -451,7 +451,7 @@ void SlotMigrator::request_hand_over(MoveStep step) {
     hand_over.to = mover_.set()->to;
     hand_over.slots = mover_.set()->slots;
     hand_over.stays =
-        shard_.is_durable() && shard_.log_level() >= kLevelOfStaying &&
+        shard_.is_durable() &&
         shard_.state().claims().stored_by_continuous_backups(shard_.clock().fresh()).has_value();
   } else if (step == MoveStep::kLeave) {
     hand_over.number = topology.find_shard(hand_over.from)->settled;

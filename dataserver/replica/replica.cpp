@@ -48,8 +48,6 @@ bool Replica::is_current(MonoTime fresh_now) const {
   if (core() == nullptr || driver_.faulty() || core()->removed() || !core()->leader().has_value() ||
       !core()->membership().has_voter(core()->self()))
     return false;
-  // All that is known where the leader is of an older release.
-  if (core()->lacks_commit_news()) return core()->applied() == core()->commit();
   const auto shown_until = core()->shown_until();
   return shown_until && fresh_now - *shown_until <= raft::kReadsBehindMax;
 }

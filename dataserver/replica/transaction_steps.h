@@ -214,6 +214,8 @@ enum class StepFailure : std::uint8_t {
   kNoBuffer,
   // The step was executed, but some process had no memory for its answer.
   kAnswerTooLarge,
+  // The shard has a leader of release 0.4.0, whose log is below kOldestPeerLevel. Only the home sets this.
+  kOldLog,
   // Any other error.
   kPermanent,
 };

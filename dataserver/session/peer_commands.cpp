@@ -177,7 +177,7 @@ void PeerSession::begin_cross_shard_transaction(const CommandMessage& message, C
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
                                   .until = gate.wait_limit_for(message.deadline, extra),
                                   .waited_ms = message.waited,
-                                  .may_be_sent_back = peer_.level >= kLevelOfGroups && can_get_time});
+                                  .may_be_sent_back = can_get_time});
 }
 
 // --- commands that are answered at once ---

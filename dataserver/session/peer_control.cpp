@@ -128,12 +128,6 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    topology_.cluster().hex(),
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
-  if (topology_.newest() != nullptr && hello.level < acl::level_of_users(topology_.newest()->users))
-    return peer.refuse("this cluster has more users than the caller's release can read: upgrade it");
-  if (topology_.newest() != nullptr && hello.level < kLevelOfBalance &&
-      places_one_redis(topology_.newest()->shards))
-    return peer.refuse(
-        "servers.json places \"one-redis\", which the caller's release cannot read: upgrade it");
   if (topology_.newest() != nullptr && hello.level < kLevelOfClusterSettings &&
       !topology_.newest()->settings.empty())
     return peer.refuse(
@@ -212,9 +206,7 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const LeaderZonesMessage&
     log::info("leader-zones is '{}' until this server restarts", message.zones.text());
 }
 
-void PeerControl::on_message(PeerConnection& peer, const TransferMessage& transfer) {
-  // An older proxy does not know leader-zones, and would spread the leaders over all zones again.
-  if (peer.level < kLevelOfLeaderZones && !process_.leader_zones.empty() && !is_draining_) return;
+void PeerControl::on_message(PeerConnection& /*peer*/, const TransferMessage& transfer) {
   if (joiner_ != nullptr) joiner_->members().on_transfer(transfer);
 }
 
@@ -316,20 +308,21 @@ void PeerControl::tick() {
   }
 }
 
-std::string PeerControl::name_of_older_peer(ReleaseLevel level) const {
+ReleaseLevel PeerControl::least_peer_level() const {
+  ReleaseLevel least = options_.level;
   for (const auto& [id, peer] : peers_) {
-    if (peer->has_greeted && peer->level < level) return peer->client.name;
+    if (peer->has_greeted) least = std::min(least, peer->level);
   }
-  return {};
+  return least;
 }
 
-SiteFigures PeerControl::site_stats(ReleaseLevel peer_level, bool with_disk) const {
+SiteFigures PeerControl::site_stats(bool with_disk) const {
   SiteFigures site{options_.machine, options_.zone, is_draining_, shard_.has_lost_directory()};
   if (const std::optional<DiskSpace> disk = with_disk ? options_.probe->disk() : std::nullopt) {
     site.disk_free_bytes = disk->free_bytes;
     site.disk_size_bytes = disk->size_bytes;
   }
-  if (peer_level >= kLevelOfLeaderZones) site.leader_zones = process_.leader_zones;
+  site.leader_zones = process_.leader_zones;
   if (replica() == nullptr) return site;
   if (const raft::Core* core = replica()->core(); core != nullptr && !site.leader_zones.empty())
     site.cannot_lead = !core->may_lead() || !core->leader() || replica()->is_disk_tight();
@@ -372,17 +365,16 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
-  pong.site = site_stats(peer.level, /*with_disk=*/ping != 0);
+  pong.site = site_stats(/*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
-  if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
+  pong.usage = process_.usage.usage();
   pong.timed_hashes = store.expiring_hashes();
   pong.libraries = shard_.state().functions().all().size();
   if (shard_.leads()) pong.functions = shard_.scripts().count_functions(shard_.state().functions());
   pong.freeing_bytes = store.freeing_bytes();
   if (pong.usage) pong.members = info_.members();
-  if (ping != 0 && shard_.leads() && peer.level >= kLevelOfBalance) pong.large_slots = largest_slots(store);
-  if (const CacheIdentity* cache = shard_.cache_identity();
-      cache != nullptr && peer.level >= kLevelOfEvents) {
+  if (ping != 0 && shard_.leads()) pong.large_slots = largest_slots(store);
+  if (const CacheIdentity* cache = shard_.cache_identity(); cache != nullptr) {
     pong.cache = {.has_backup_file = shard_.journal() != nullptr, .shard = cache->shard()};
     pong.cache->has_loaded_file = shard_.journal() != nullptr && shard_.journal()->had_files_at_start();
     pong.cache->serves_alone = topology_.current() == nullptr && shard_.placement().ownership().count() > 0;

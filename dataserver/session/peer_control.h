@@ -83,9 +83,8 @@ class PeerControl final : public ShardObserver {
   void announce_topology(const TopologyPtr& before);
   // Must be called every limits::kHousekeepingInterval.
   void tick();
-  // Returns the name of a connected proxy or server that does not support `level`, or an empty string if all
-  // peers support it.
-  std::string name_of_older_peer(ReleaseLevel level) const;
+  // Returns the lowest level of the connected proxies and servers.
+  ReleaseLevel least_peer_level() const;
 
   void on_leader_changed() override;
   void on_load_changed() override;
@@ -106,7 +105,7 @@ class PeerControl final : public ShardObserver {
   // Limits the replies of new writes to the size that the peer with the least memory accepts.
   void update_reply_size_limit();
   // Returns the server's machine, zone, disk space and ability to lead, for a Pong.
-  SiteFigures site_stats(ReleaseLevel peer_level, bool with_disk) const;
+  SiteFigures site_stats(bool with_disk) const;
   // Calls `write` for each open peer that has completed the handshake, and flushes the peer's stream.
   template <typename Write>
   void send_to_all(Write write);

@@ -38,7 +38,7 @@ bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) 
 // client's later commands. Commands with a client's own stamp are ordered by replica/client_order.h.
 void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* idle) {
   if (stamp.session == 0 || stamp.sharing != StampSharing::kNone || !shard_.deduplicates() ||
-      shard_.log_level() < kLevelOfBounds || broken("refusal-not-logged"))
+      broken("refusal-not-logged"))
     return;
   // A sender has at most this many commands in flight on one link, so it has received any older refusal.
   const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;

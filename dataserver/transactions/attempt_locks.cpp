@@ -40,19 +40,16 @@ void AttemptLocks::hand_over_to_outcome() {
 }
 
 LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
-  LockRequest request{.step = {{id_, home_.shard.served_shard(), options_.home_slot,
-                                plan_.plan_of(0).topology->version, share.slots},
-                               share.only_reads,
-                               share.watched},
-                      .copy_bytes_max = options_.copy_bytes_max,
-                      .copied = share.copied.all(),
-                      .probes = share.probes.all(),
-                      .is_for_group = options_.is_for_group,
-                      .measured = share.measured.all()};
-  // A shard of an older release cannot send key copies in pages, so it has to send them all with its answer
-  // to the LOCK.
-  if (home_.watch.supports_groups(share.shard).value_or(false))
-    request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::small_copy_bytes);
+  LockRequest request{
+      .step = {{id_, home_.shard.served_shard(), options_.home_slot, plan_.plan_of(0).topology->version,
+                share.slots},
+               share.only_reads,
+               share.watched},
+      .copy_bytes_max = std::min<std::uint64_t>(options_.copy_bytes_max, limits::small_copy_bytes),
+      .copied = share.copied.all(),
+      .probes = share.probes.all(),
+      .is_for_group = options_.is_for_group,
+      .measured = share.measured.all()};
   if (may_wait_for_locks()) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());
@@ -67,7 +64,6 @@ void AttemptLocks::request_lock(std::size_t share) {
   if (may_wait_for_locks()) waiting_at_shard_ = shard;
   const auto answered = [this, &home = home_, life = guard_.watch(), shard, id = id_, share,
                          sent_at = home_.world.clock.now()](StepAnswer answer) {
-    home.watch.record_level(shard, answer);
     if (life.expired()) {
       if (may_hold_lock(answer)) home.steps.abort(shard, id);
       return;
@@ -81,7 +77,9 @@ void AttemptLocks::request_lock(std::size_t share) {
 void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answer) {
   const Id128& shard = plan_.shares[share].shard;
   awaited_shards_.erase(awaited_shards_.find(shard));
-  answer.lacks_copies = answer.verdict == StepVerdict::kTooLarge && answer.level >= kLevelOfGroups &&
+  const bool is_granted = answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kTooLarge;
+  if (is_granted && answer.level < kOldestPeerLevel) answer = {{.failure = StepFailure::kOldLog}, {}};
+  answer.lacks_copies = answer.verdict == StepVerdict::kTooLarge &&
                         answer.copy_sizes.size() == plan_.shares[share].copied.all().size();
   if (answer.lacks_copies) answer.verdict = StepVerdict::kDone;
   if (id == id_ && answer.verdict == StepVerdict::kDone) {

@@ -34,10 +34,7 @@ std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to) {
 // ensures that a key which is alive on one shard is still alive after its expiry has been shifted to another.
 void set_common_time(std::span<LockGrant> grants) {
   const auto is_granted = [](const LockGrant& grant) { return grant.verdict == StepVerdict::kDone; };
-  const auto is_older = [&](const LockGrant& grant) {
-    return is_granted(grant) && grant.level < kLevelOfCommonTime;
-  };
-  if (std::ranges::any_of(grants, is_older) || broken("parts-at-own-times")) return;
+  if (broken("parts-at-own-times")) return;
   for (LockGrant& own : grants) {
     for (const LockGrant& other : grants) {
       if (&other == &own || !is_granted(own) || !is_granted(other)) continue;

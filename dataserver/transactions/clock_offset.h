@@ -50,7 +50,7 @@ ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip);
 std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to);
 
 // Makes all shards that have granted their locks run the transaction at the same time, namely the time of the
-// last lock. If any shard is below kLevelOfCommonTime, each shard uses the time of its own lock.
+// last lock.
 void set_common_time(std::span<LockGrant> grants);
 
 // Adds `later_ms` to the expiry times of a key and its fields, and to the timestamps of a stream's consumers.

@@ -15,7 +15,7 @@ void CopyFetch::begin(const Id128& attempt, std::vector<LockGrant> grants, CopyP
   pages_.resize(grants_.size());
   for (std::size_t share = 0; share < grants_.size(); ++share) {
     LockGrant& grant = grants_[share];
-    if (grant.verdict != StepVerdict::kDone || grant.level < kLevelOfGroups) continue;
+    if (grant.verdict != StepVerdict::kDone) continue;
     CopyPlan::Share& own = copies.shares[share];
     grant.freed_bytes = own.freed_bytes;
     ++unfinished_shard_count_;

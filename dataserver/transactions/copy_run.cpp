@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/bug.h"
 #include "common/base/text.h"
 #include "common/command/effects.h"
 #include "common/command/wait_time.h"
@@ -136,9 +135,7 @@ CopyRun::ClockShifts CopyRun::prepare(const CommandRow& row, std::span<const std
   }
   store_.set_value_bytes_max(value_bytes_max);
   // An owner that executes the command again must get the same result, so the store uses the owners' level.
-  // The level below kLevelOfRedis88 only lacks some commands and options, and a later check reports those
-  // with a clearer error.
-  store_.set_level(std::max(level, kLevelOfRedis88));
+  store_.set_level(level);
   return shifts;
 }
 
@@ -157,7 +154,7 @@ void CopyRun::measure_changes() {
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
     // The owning shard's level must support the value, whether the shard receives a command or the value.
-    if (entry != nullptr && !broken("value-above-level") && !can_hold(grant_of(key).level, needs_of(*entry)))
+    if (entry != nullptr && !can_hold(grant_of(key).level, needs_of(*entry)))
       writes.needs.raise_level(kOwnLevel);
   }
   for (ShareWrites& writes : writes_by_shard_)

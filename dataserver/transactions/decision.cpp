@@ -126,8 +126,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     const auto growth = static_cast<std::uint64_t>(writes[share].peak_growth);
     writes[share].needs.bytes += growth - std::min(growth, grant.freed_bytes);
     const std::string& work = decision.work.emplace_back(writes[share].writer.encode(
-        plan.shares[share].commands, resp, environment.rng.next(),
-        grant.level >= kLevelOfExactCopies ? reply_shares : 1, grant.runs_after_ms));
+        plan.shares[share].commands, resp, environment.rng.next(), reply_shares, grant.runs_after_ms));
     if (const Result<void> fits = check_part(*plan.row, writes[share].needs, work.size(), grant); !fits)
       return fits.error();
     decision.needs.push_back(writes[share].needs);

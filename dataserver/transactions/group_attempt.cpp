@@ -66,11 +66,9 @@ void GroupAttempt::check() {
   for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
-// Returns true if the locks should be given up. A shard of an older release does not answer while it packs
-// copies of keys, so transactions with large copies keep waiting. The timeout grows each time that the locks
-// are given up, and with the amount of work that would be lost.
+// Returns true if the locks should be given up. The timeout grows each time that the locks are given up, and
+// with the amount of work that would be lost.
 bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& participants) {
-  if (members_.has_large_copies() && !long_work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
   // Commands that wait for the locked slots are about to be refused.
   if (!long_work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)

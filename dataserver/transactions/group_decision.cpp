@@ -180,7 +180,6 @@ bool GroupDecision::fits_in_group(std::size_t member, const TransactionDecision&
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
     const std::size_t share = plan_->members[member].shares[own];
     ShareNeeds needs = decision.needs[own];
-    needs.raise_level(kLevelOfGroups);
     needs.bytes += shard_totals_[share].growth_bytes;
     const std::size_t command_bytes = shard_totals_[share].command_bytes + decision.work[own].size();
     if (!check_part(*plan_->plan_of(member).row, needs, command_bytes, grants_[share])) return false;

@@ -31,8 +31,7 @@ std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
 GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members)
     : home_(home), kind_(kind) {
   const AttemptHistory& oldest = members.front().transaction->history();
-  has_large_copies_ = oldest.copies >= (kind == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge
-                                                                    : AttemptHistory::Copies::kMedium);
+  has_large_copies_ = oldest.copies == AttemptHistory::Copies::kLarge;
   if (members.size() > 1 && !broken("copy-behind-part")) {
     std::stable_partition(
         members.begin() + (oldest.was_left_for_next_group ? 1 : 0), members.end(),
@@ -132,6 +131,8 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
 // the request was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
   if (answer.failure == StepFailure::kTransient) return member.pause(home_.steps.lock_timeout_reason(shard));
+  if (answer.failure == StepFailure::kOldLog)
+    return member.pause(fmt::format("shard '{}' {}", home_.steps.name_of(shard), kLogIsTooOld));
   shrink_group_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge
                                      ? kCopiesBeyondBuffers
                                      : std::string_view(answer.text));

@@ -13,9 +13,8 @@ namespace ringhold {
 
 // Says how transactions try to lock their slots.
 enum class AttemptKind : std::uint8_t {
-  kTry,      // A single transaction that does not wait for any lock.
-  kGroup,    // Transactions from the queue that share their locks. All their shards must support that.
-  kInOrder,  // A single transaction that uses a shard of an older release, and waits for its locks.
+  kTry,    // A single transaction that does not wait for any lock.
+  kGroup,  // Transactions from the queue that share their locks.
 };
 
 // A transaction, together with the plan of what each of its shards has to do.

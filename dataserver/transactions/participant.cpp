@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include "common/base/bug.h"
-#include "common/command/lookup_error.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/replica/transaction_limits.h"
 
@@ -114,7 +113,6 @@ void Participant::reject_if_waiting(Id128 attempt) {
 }
 
 std::string_view Participant::refusal_reason(const LockStep& step) {
-  if (shard_.state().level() < kLevelOfLocks) return kCrossSlotUntilUpgrade;
   if (const std::string_view why = why_disk_refuses(shard_.disk_room(), !step.only_reads); !why.empty())
     return why;
   if (step.only_reads) return {};
@@ -127,9 +125,6 @@ void Participant::submit_lock(const Id128& attempt) {
   PendingLock& open = pending_locks_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
   const bool is_for_group = open.request.is_for_group;
-  // At an earlier level, the answer has no fields for missing slots and changed keys.
-  if (is_for_group && shard_.state().level() < kLevelOfGroups)
-    return end_lock(attempt, {StepVerdict::kTaken});
   const auto moved =
       std::erase_if(open.slots, [this](Slot slot) { return !shard_.placement().ownership().owns(slot); });
   if (open.slots.empty() || (moved > 0 && !is_for_group)) {
@@ -239,6 +234,7 @@ void Participant::answer_ask(const AskStep& step, StepAnswered answered) {
 StepAnswer Participant::answer_to_poll() {
   if (shard_.serving_term() == 0 || step_log_.is_stalled() || shard_.work().is_busy_for(limits::kPollAfter))
     return {};
+  // A home of release 0.4.0 reads the level from this answer.
   return {.verdict = StepVerdict::kDone, .level = shard_.state().level()};
 }
 

@@ -72,23 +72,8 @@ void ShardWatch::check(const Id128& shard, WatchedShard& watched) {
   if (watched.has_unanswered_poll || now - watched.polled_at < limits::kPollAfter) return;
   watched.has_unanswered_poll = true;
   watched.polled_at = now;
-  hooks_.poll(shard, [this, shard](const StepAnswer& answer) {
-    shards_.at(shard).has_unanswered_poll = false;
-    record_level(shard, answer);
-  });
-}
-
-// A lasting error clears the level, because a cache may have been restarted with an older release.
-void ShardWatch::record_level(const Id128& shard, const StepAnswer& answer) {
-  std::optional<bool>& known = shards_[shard].supports_groups;
-  if (answer.verdict != StepVerdict::kUnknown) known = answer.level >= kLevelOfGroups;
-  if (answer.failure == StepFailure::kPermanent) known.reset();
-}
-
-std::optional<bool> ShardWatch::supports_groups(const Id128& shard) const {
-  if (shard == shard_.served_shard()) return shard_.state().level() >= kLevelOfGroups;
-  const auto found = shards_.find(shard);
-  return found == shards_.end() ? std::nullopt : found->second.supports_groups;
+  hooks_.poll(shard,
+              [this, shard](const StepAnswer& /*answer*/) { shards_.at(shard).has_unanswered_poll = false; });
 }
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// ShardWatch tracks what a transaction coordinator has learnt about other shards from their answers: their
-// levels, and which shards are silent, meaning that they have stopped answering. A shard that owes an answer
+// ShardWatch tracks what a transaction coordinator has learnt about other shards from their answers:
+// which shards are silent, meaning that they have stopped answering. A shard that owes an answer
 // is polled, and its leader replies to the poll without using the log. So a slow disk or a LOCK that waits in
 // line is not mistaken for silence. This information affects only timing, never the result of a transaction.
 //
@@ -38,12 +38,6 @@ class ShardWatch {
   // Returns when the shard was found to have stopped answering, or MonoTime::max() if it answers.
   MonoTime silent_since(const Id128& shard) const;
 
-  // Records the shard's level, which the answer to a LOCK or a poll reports.
-  void record_level(const Id128& shard, const StepAnswer& answer);
-  // Returns whether the shard's level lets several transactions share a lock, or nullopt if the shard has not
-  // answered yet.
-  std::optional<bool> supports_groups(const Id128& shard) const;
-
  private:
   // What is known about one shard. All times are measured with Clock::listening_time().
   struct WatchedShard {
@@ -55,8 +49,6 @@ class ShardWatch {
     MonoTime polled_at{};                     // The time of the last poll.
     bool has_unanswered_poll = false;
     MonoTime::duration round_trip{};  // The estimated round-trip time to the shard.
-    // True if the shard's level lets several transactions share a lock. Nullopt if the level is unknown.
-    std::optional<bool> supports_groups;
   };
 
   void on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at);

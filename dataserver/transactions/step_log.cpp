@@ -5,8 +5,7 @@
 namespace ringhold {
 
 void StepLog::submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered) {
-  if (shard_.serving_term() == 0 || !shard_.leads() || shard_.state().level() < kLevelOfLocks)
-    return answer_later(std::move(answered), {});
+  if (shard_.serving_term() == 0 || !shard_.leads()) return answer_later(std::move(answered), {});
   if (!shard_.is_durable()) {
     return shard_.work().when_idle(
         guard_.wrap([this, kind, body = std::move(body), answered = std::move(answered)] {
@@ -54,8 +53,7 @@ void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {
 }
 
 // Advances the log's timestamp to `time`, which is needed only if another shard's clock is ahead of this
-// shard's clock. It logs an ArchiveAck that names no archive, because that entry has no other effect, and
-// archivers of earlier releases understand it.
+// shard's clock. It logs an ArchiveAck that names no archive, because that entry has no other effect.
 void StepLog::raise_archive_time(UnixMs time) {
   if (time <= std::max(shard_.archive_time(), proposed_archive_time_) || time <= shard_.clock().fresh())
     return;

@@ -70,8 +70,7 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
         ->may_proceed();  // A command that was executed before gets its recorded reply without queueing.
   } else if (PlannedCommandPtr command = transaction->prepare()) {
     for (const Slot slot : transaction->slots()) slots_tried_alone_.set(slot.value);
-    return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}},
-                 QueueBlocking::kItsSlots);
+    return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}});
   }
   enqueue(transaction, /*goes_first=*/false);
   start_group_soon();
@@ -127,16 +126,6 @@ bool TransactionQueue::is_ready(OpenTransaction& transaction) const {
                               [this](Slot slot) { return slots_tried_alone_[slot.value]; });
 }
 
-std::optional<bool> TransactionQueue::may_join_group(OpenTransaction& transaction) const {
-  std::optional<bool> all_know = true;
-  for (const Id128& shard : transaction.shards()) {
-    const std::optional<bool> knows = home_.watch.supports_groups(shard);
-    if (!knows.value_or(true)) return knows;
-    if (!knows.has_value()) all_know.reset();
-  }
-  return all_know;
-}
-
 std::optional<PlannedTransaction> TransactionQueue::dequeue_and_plan(WaitingTransactions::iterator position) {
   PlannedTransaction taken{position->second, position->second->prepare()};
   taken.transaction->stage() == OpenTransaction::Stage::kPaused ? resume_later(taken.transaction)
@@ -166,36 +155,29 @@ void TransactionQueue::start_group() {
     if ((contends && contenders >= contending_transactions_max_) || !group.accepts(transaction) ||
         !is_ready(transaction))
       continue;
-    const std::optional<bool> may_join = may_join_group(transaction);
-    if (!may_join.has_value() && !group.empty()) continue;
     std::optional<PlannedTransaction> taken = dequeue_and_plan(position);
     if (!taken) continue;
-    if (contends && may_join.value_or(false)) ++contenders;
-    // A shard's level is unknown, so run this transaction alone. The answers to its LOCKs reveal the levels.
-    if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, QueueBlocking::kAll);
-    const AttemptKind alone =
-        transaction.history().was_blocked_by_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
-    *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, QueueBlocking::kNobody);
+    if (contends) ++contenders;
+    group.add(std::move(*taken));
   }
-  if (!group.empty()) start(AttemptKind::kGroup, group.take(), QueueBlocking::kAll);
+  if (!group.empty()) start(AttemptKind::kGroup, group.take());
 }
 
-void TransactionQueue::start(AttemptKind kind, std::vector<PlannedTransaction> members,
-                             QueueBlocking blocking) {
-  if (blocking == QueueBlocking::kAll) group_started_at_ = home_.world.clock.turn_time();
+void TransactionQueue::start(AttemptKind kind, std::vector<PlannedTransaction> members) {
+  if (kind == AttemptKind::kGroup) group_started_at_ = home_.world.clock.turn_time();
   const std::uint64_t number = ++last_attempt_number_;
-  const auto ended = [this, number, blocking] { on_attempt_ended(number, blocking); };
+  const auto ended = [this, number, kind] { on_attempt_ended(number, kind); };
   (attempts_[number] = std::make_unique<GroupAttempt>(home_, kind, std::move(members), ended))->begin();
 }
 
-void TransactionQueue::on_attempt_ended(std::uint64_t number, QueueBlocking blocking) {
+void TransactionQueue::on_attempt_ended(std::uint64_t number, AttemptKind kind) {
   const GroupMembers& members = attempts_.at(number)->members();
   home_.world.scheduler.defer(guard_.wrap([this, number] { attempts_.erase(number); }));
   for (auto member = members.all().rbegin(); member != members.all().rend(); ++member)
     enqueue(*member, /*goes_first=*/true);
-  if (blocking == QueueBlocking::kItsSlots) {
+  if (kind == AttemptKind::kTry) {
     for (const Slot slot : members.all().front()->slots()) slots_tried_alone_.reset(slot.value);
-  } else if (blocking == QueueBlocking::kAll) {
+  } else {
     home_.last_group_duration =
         home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
     update_contention_limit(members);

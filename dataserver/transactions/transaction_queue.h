@@ -26,9 +26,6 @@ class TransactionQueue {
  private:
   // Keyed by OpenTransaction::queue_time().
   using WaitingTransactions = std::multimap<MonoTime, TransactionPtr>;
-  // Says which queued transactions have to wait for a running GroupAttempt: none, those that use one of its
-  // slots, or all.
-  enum class QueueBlocking : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
   void enqueue(const TransactionPtr& transaction, bool goes_first);
@@ -42,17 +39,14 @@ class TransactionQueue {
   // Returns true if the transaction is not paused, its shards answer, and no lone transaction is using its
   // slots.
   bool is_ready(OpenTransaction& transaction) const;
-  // Returns whether all shards of the transaction let it share its locks with other transactions, or nullopt
-  // if a shard's level is not known yet.
-  std::optional<bool> may_join_group(OpenTransaction& transaction) const;
   // Removes the transaction from the queue and plans it. Returns nullopt if the transaction has ended or
   // paused instead.
   std::optional<PlannedTransaction> dequeue_and_plan(WaitingTransactions::iterator position);
   void start_group_soon();
   // Takes the next transactions from the queue, and starts a two-phase commit for them.
   void start_group();
-  void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
-  void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
+  void start(AttemptKind kind, std::vector<PlannedTransaction> members);
+  void on_attempt_ended(std::uint64_t number, AttemptKind kind);
   // Updates `contended_slots_` and `contending_transactions_max_` after a group of transactions has ended.
   void update_contention_limit(const GroupMembers& members);
 

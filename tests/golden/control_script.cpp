@@ -71,33 +71,15 @@ std::optional<ServersFile> file_in(const std::vector<std::string_view>& words) {
 const std::vector<ControlScript::Row>& ControlScript::rows() {
   using C = ControlScript;
   static const std::vector<Row> all = {
-      {"server", &C::server},
-      {"start", &C::start},
-      {"file", &C::file},
-      {"broken", &C::broken},
-      {"up", &C::up},
-      {"down", &C::down},
-      {"release", &C::release},
-      {"decide", &C::decide},
-      {"lose", &C::lose},
-      {"other", &C::other},
-      {"wait", &C::wait},
-      {"proxy", &C::proxy},
-      {"remember", &C::remember},
-      {"listed", &C::listed},
-      {"member", &C::member},
-      {"gone", &C::gone},
-      {"join", &C::join},
-      {"plan", &C::plan},
-      {"keys", &C::keys},
-      {"update", &C::update},
-      {"forget", &C::forget},
-      {"command", &C::command},
-      {"replicas", &C::replicas},
-      {"prefer", &C::prefer},
-      {"zone", &C::zone},
-      {"elect", &C::elect},
-      {"spread", &C::spread},
+      {"server", &C::server},     {"start", &C::start},   {"file", &C::file},
+      {"broken", &C::broken},     {"up", &C::up},         {"down", &C::down},
+      {"decide", &C::decide},     {"lose", &C::lose},     {"other", &C::other},
+      {"wait", &C::wait},         {"proxy", &C::proxy},   {"remember", &C::remember},
+      {"listed", &C::listed},     {"member", &C::member}, {"gone", &C::gone},
+      {"join", &C::join},         {"plan", &C::plan},     {"keys", &C::keys},
+      {"update", &C::update},     {"forget", &C::forget}, {"command", &C::command},
+      {"replicas", &C::replicas}, {"prefer", &C::prefer}, {"zone", &C::zone},
+      {"elect", &C::elect},       {"spread", &C::spread},
   };
   return all;
 }
@@ -185,20 +167,6 @@ bool ControlScript::down(const Words& words) {
     ControlWorld::Server* server = world_.find(address);
     if (server == nullptr) return false;
     server->is_up = false;
-    world_.hear(address);
-  }
-  return true;
-}
-
-// release ADDRESS,… LEVEL: what it understands
-bool ControlScript::release(const Words& words) {
-  const auto addresses = words.size() == 2 ? addresses_in(words[0]) : std::nullopt;
-  const auto level = addresses ? parse_uint64(words[1]) : std::nullopt;
-  if (!level) return false;
-  for (const Address& address : *addresses) {
-    ControlWorld::Server* server = world_.find(address);
-    if (server == nullptr) return false;
-    server->level = static_cast<ReleaseLevel>(*level);
     world_.hear(address);
   }
   return true;

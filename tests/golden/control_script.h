@@ -34,7 +34,6 @@ class ControlScript final : public CaseRunner {
   bool broken(const Words& words);
   bool up(const Words& words);
   bool down(const Words& words);
-  bool release(const Words& words);
   bool keys(const Words& words);
   bool update(const Words& words);
   bool command(const Words& words);

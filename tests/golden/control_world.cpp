@@ -45,8 +45,7 @@ ServerFacts ControlWorld::facts_of(const Address& address, const Server& server)
   facts.version = server.topology == nullptr ? TopologyVersion{} : server.topology->version;
   facts.remembered = server.remembered;
   facts.remembers = server.remembered != nullptr;
-  facts.level = server.level;
-  facts.holds = {server.replica, server.shard, server.shard.is_none() ? 0U : 1U, server.keys, server.level};
+  facts.holds = {server.replica, server.shard, server.shard.is_none() ? 0U : 1U, server.keys};
   return facts;
 }
 

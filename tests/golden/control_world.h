@@ -32,7 +32,6 @@ class ControlWorld {
     std::uint64_t term = 0;
     bool leads = false;
     std::uint64_t keys = 0;
-    ReleaseLevel level = kOwnLevel;  // of its release
     bool has_decided = false;
     TopologyPtr topology;
     TopologyPtr remembered;

@@ -106,7 +106,7 @@ namespace {
 
 // heartbeat COMMIT | heard ROUND | ack MATCH
 std::optional<MessageBody> parse_numbered(std::string_view kind, std::uint64_t number) {
-  if (kind == "heartbeat") return Heartbeat{1, {number}};
+  if (kind == "heartbeat") return Heartbeat{1, {number}, {{number}}};
   if (kind == "heard") return HeartbeatReply{number};
   if (kind == "ack") return AppendReply{.accepted = true, .match = {number}};
   return std::nullopt;

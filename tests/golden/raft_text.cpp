@@ -52,9 +52,9 @@ struct BodyText {
     return fmt::format("reject {}, at most {}", m.previous.value, golden::text_of(m.hint));
   }
   std::string operator()(const Heartbeat& m) const {
-    const bool is_behind = m.news && m.news->commit != m.commit;
+    const bool is_behind = m.news.commit != m.commit;
     return fmt::format("heartbeat {}; commit {}{}", m.round, m.commit.value,
-                       is_behind ? fmt::format(" of {}", m.news->commit.value) : "");
+                       is_behind ? fmt::format(" of {}", m.news.commit.value) : "");
   }
   std::string operator()(const HeartbeatReply& m) const { return fmt::format("heard {}", m.round); }
   std::string operator()(const TimeoutNow& /*m*/) const { return "campaign-now"; }

@@ -54,7 +54,8 @@ void ScriptedShard::on_input() {
 
 void ScriptedShard::on_frame(PeerMessage type, std::string_view whole) {
   if (type == PeerMessage::kHello) {
-    send(WelcomeMessage{shard_.name, {}, {}, loop_.wall_ms(), leadership(), level_});
+    send(WelcomeMessage{
+        shard_.name, {}, {}, loop_.wall_ms(), leadership(), kOwnLevel, shard_.replicas.front().text()});
   } else if (type == PeerMessage::kPing) {
     PongMessage pong;
     pong.log_time = loop_.wall_ms();

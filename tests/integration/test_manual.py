@@ -76,19 +76,3 @@ def search_finds_the_right_page_first():
             page.wait("document.querySelector('#results a')", f"results for {typed}")
             first = page.evaluate("document.querySelector('#results a').pathname")
             assert first == f"/docs/{wanted}", f"{typed} finds {first} first"
-
-
-@case(slow=True)
-def earlier_addresses_lead_to_the_present_pages():
-    with Cluster(1) as cluster, Browser(cluster.certs) as page:
-        root = f"https://127.0.0.1:{cluster.proxy.port}"
-        renamed = {"replicas": "replication", "differences-from-redis": "redis-compatibility"}
-        moved_sections = {"operations#resize": "resizing", "guarantees#keys-of-several-shards": "databases"}
-        for old, new in (renamed | moved_sections).items():
-            source = (DOCS / f"{new}.md").read_text()
-            title = source.partition("\n")[0].removeprefix("# ")
-            page.open(f"{root}/docs/{old}")
-            page.wait(f"document.querySelector('main h1')?.textContent === {title!r}", f"{old} shows {new}")
-            if "#" not in old:
-                moved = once(cluster.proxy, "GET", f"/docs/{old}.md")
-                assert (moved.status, dict(moved.fields)["location"]) == (301, f"{new}.md")

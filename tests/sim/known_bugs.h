@@ -246,7 +246,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     // JSON documents
     {"json-half-applied", "a command changes only the first of its matches"},
     {"splice-not-sent", "a change of a document that moves does not follow it"},
-    {"value-above-level", "a transaction hands a value to a shard that cannot hold it"},
     // Caches with backup files
     {"founding-ignores-keys",
      "a cache with keys from outside joins a cluster, and deletes those of other shards"},

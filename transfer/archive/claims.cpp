@@ -56,12 +56,12 @@ Result<void> release_silent(Cluster& cluster, const std::vector<ShardName>& shar
   if (!before->empty()) cluster.tasks().sleep(3 * limits::kArchivePullInterval);
   const Result<ClaimTimes> after = claims_named(cluster, shards, name);
   if (!after) return after.error();
-  // Servers of earlier releases do not list their claims.
-  std::set<Id128> silent = {claim_id(name, 0, true), claim_id(name, 0, false)};
+  std::set<Id128> silent;
   for (const auto& [claim, time] : *after) {
-    silent.insert(claim);
-    if (before->contains(claim) && before->at(claim) == time) continue;
-    silent.erase(claim);
+    if (before->contains(claim) && before->at(claim) == time) {
+      silent.insert(claim);
+      continue;
+    }
     progress.warn(fmt::format("a running backup writes to an archive named {}, and keeps its claim", name));
   }
   return release(cluster, shards, silent);

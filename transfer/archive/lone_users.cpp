@@ -34,7 +34,7 @@ Result<std::string> ask_lone_users(Cluster& cluster) {
   Result<ReplyValue> reply =
       ShardLink(cluster, {cluster.address().text(), ""}).call({"ARCHIVE", "TOPOLOGY", "USERS"});
   if (!reply) return reply.error();
-  // A proxy that has no topology yet, and a server of an earlier release, reply with an error.
+  // A proxy that has no topology yet replies with an error.
   return reply->is_error() ? std::string() : std::move(reply->text);
 }
 

@@ -74,9 +74,6 @@ struct Incompatibility {
       {};  // The type's name (ForeignType::plural_name), if Ringhold lacks the value's type.
   bool operator==(const Incompatibility&) const = default;
 };
-// The Incompatibility::detail of a hash with expiring fields whose shard runs a release without that feature.
-inline constexpr const char* kFieldDeadlinesUnknown =
-    "its shard does not know deadlines on fields yet: upgrade all its servers";
 // Returns the name by which --skip refers to `reason`.
 std::string_view incompatibility_name(IncompatibilityKind reason);
 std::optional<IncompatibilityKind> parse_incompatibility(std::string_view name);

@@ -75,9 +75,7 @@ Error explain(const ReplyValue& reply, const ShardName& shard) {
         "this needs the role admin: give such a certificate (--cert, --key) or user (--user); {} says: {}",
         subject(shard), reply.text)};
   if (has_kind(reply, ErrorKind::kUnknownCommand))
-    return Error{fmt::format(
-        "{} is not a Ringhold that has backups and imports: upgrade all servers and proxies first",
-        subject(shard))};
+    return Error{fmt::format("{} is not a Ringhold: check --addr", subject(shard))};
   if (has_code(reply, "NOSHARD"))
     return Error{fmt::format("{} has left the cluster meanwhile: repeat the command", subject(shard))};
   return Error{fmt::format("{} says: {}", subject(shard), reply.text)};
@@ -115,8 +113,7 @@ Result<std::string> ShardLink::call_for_text(std::initializer_list<std::string_v
 }
 
 Result<ShardInfo> ShardLink::info() {
-  // How long to wait for the shard to support LOAD and ARCHIVE. A new shard needs a short time to commit its
-  // level to its log.
+  // A leader of release 0.4.0 raises the level of its log only once it has heard from all replicas.
   constexpr auto kLevelTimeout = std::chrono::seconds(5);
   Tasks& tasks = cluster_.tasks();
   for (const MonoTime until = tasks.now() + kLevelTimeout;; tasks.sleep(limits::kTransferRetryPause)) {
@@ -125,11 +122,8 @@ Result<ShardInfo> ShardLink::info() {
     const std::optional<ShardInfo> info = decode_shard_info(*bytes);
     if (!info)
       return Error{fmt::format("{} has described itself in a way that cannot be read", subject(shard_))};
-    if (info->level >= kLevelOfLoads) return *info;
-    if (tasks.now() >= until)
-      return Error{
-          fmt::format("not all replicas of {} know backups and imports: start or upgrade the others first",
-                      subject(shard_))};
+    if (info->level >= kOldestPeerLevel) return *info;
+    if (tasks.now() >= until) return Error{fmt::format("{} {}", subject(shard_), kLogIsTooOld)};
   }
 }
 

@@ -86,7 +86,7 @@ class ShardLink {
   }
   // Like call(), for a command that answers with a string. Every error reply is returned as an Error.
   Result<std::string> call_for_text(std::initializer_list<std::string_view> words);
-  // Returns the reply to ARCHIVE INFO. Waits briefly until the shard's level supports LOAD and ARCHIVE.
+  // Returns the reply to ARCHIVE INFO. Fails if the shard's level stays below kOldestPeerLevel.
   Result<ShardInfo> info();
 
  private:

@@ -155,13 +155,9 @@ Result<void> check_can_forget(const Candidate& one, const Target& target) {
         "flush {} is still kept, since it also has other keys: forget it without --tenant and --database",
         one.number)};
   for (const FlushPart& part : one.flush->parts) {
-    const auto takes_marks = [&part](const TargetShard& shard) {
-      return shard.info.shard == part.shard && shard.info.level >= kLevelOfKeptDeletions;
-    };
-    if (part.kept_until != 0 && std::ranges::none_of(target.shards, takes_marks))
-      return Error{
-          fmt::format("flush {} is still kept: shard '{}' has left, or has a server of an earlier release",
-                      one.number, part.shard_name)};
+    const auto is_its_shard = [&part](const TargetShard& shard) { return shard.info.shard == part.shard; };
+    if (part.kept_until != 0 && std::ranges::none_of(target.shards, is_its_shard))
+      return Error{fmt::format("flush {} is still kept: shard '{}' has left", one.number, part.shard_name)};
   }
   return {};
 }

@@ -34,7 +34,6 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 Result<void> AofCommands::translate(CommandWords words) {
   switch (rewrite_redis_write(words, now_, rewritten_command_)) {
     case WriteKind::kWrite:
-    case WriteKind::kFieldDeadlines:
       break;
     case WriteKind::kIgnored:
       // Keep SCRIPT LOAD, because a later EVALSHA needs the script.

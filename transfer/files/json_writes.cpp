@@ -93,8 +93,7 @@ class JsonTranslator {
     if (!has_negative_index(path)) return true;
     // For an index before the first element, Valkey fails in the cases that are excluded here, and otherwise
     // matches nothing.
-    return is_valkey() ? path.is_definite() && id != CommandId::kJsonToggle
-                       : origin_.level >= kLevelOfJsonFilters;
+    return !is_valkey() || (path.is_definite() && id != CommandId::kJsonToggle);
   }
 
   bool plain(CommandId id, Write write) {

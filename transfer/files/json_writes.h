@@ -9,14 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/release_level.h"
 #include "transfer/base/json_flavour.h"
 
 namespace ringhold::transfer {
 
 struct JsonOrigin {
   JsonFlavour flavour = JsonFlavour::kRedisStack;
-  ReleaseLevel level = kOwnLevel;  // The level of the store that will execute the commands.
   // The document before the write, or an empty string if the key has none. If this is unset, fewer forms can
   // be translated.
   std::optional<std::string_view> document = {};

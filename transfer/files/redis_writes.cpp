@@ -162,7 +162,7 @@ WriteKind rewrite_hexpire(const Rewriting& command) {
   command.rewrite_as("HPEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
-  return WriteKind::kFieldDeadlines;
+  return WriteKind::kWrite;
 }
 
 WriteKind rewrite_hsetex(const Rewriting& command) {
@@ -175,7 +175,7 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
   if (!options.keeps_deadlines) command.out.push_back(std::to_string(*options.deadline));
   command.out.insert(command.out.end(), {"FIELDS", std::to_string(options.fields.size() / 2)});
   command.add(options.fields);
-  return WriteKind::kFieldDeadlines;
+  return WriteKind::kWrite;
 }
 
 // --- streams ---
@@ -201,7 +201,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   return WriteKind::kWrite;
 }
 
-// Prefer XDEL, which shards of earlier releases also understand. With ACKED, this is correct only for a
+// Prefer XDEL, which does not depend on the state of the groups. With ACKED, this is correct only for a
 // single ID, because with several IDs it is unknown which entries were deleted.
 WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool is_acked = equals_ignore_case(command.words[2], "acked");
@@ -254,7 +254,7 @@ constexpr RewriteRule kRewriteRules[] = {
     {"hexpireat", 6, rewrite_hexpire<true, true>},
     {"hpexpire", 6, rewrite_hexpire<false, false>},
     {"hpexpireat", 6, rewrite_hexpire<false, true>},
-    {"hpersist", 5, always<WriteKind::kFieldDeadlines>},
+    {"hpersist", 5, always<WriteKind::kWrite>},
     {"xadd", 5, rewrite_stream_options<true>},
     {"xtrim", 4, rewrite_stream_options<false>},
     {"xdelex", 5, rewrite_xdelex},

@@ -22,9 +22,8 @@ enum class WriteKind : std::uint8_t {
   // A write to execute. The caller must handle SELECT, MULTI, EXEC, FLUSHALL, FLUSHDB, SWAPDB, MOVE, COPY,
   // RESTORE and scripts itself. For every other command, find_command returns a row that is not a short form.
   kWrite,
-  kIgnored,         // The command changes nothing that Ringhold stores.
-  kFieldDeadlines,  // A write to the hash words[1] that needs kLevelOfFieldDeadlines.
-  kJson,            // A JSON write, which json_writes.h translates.
+  kIgnored,  // The command changes nothing that Ringhold stores.
+  kJson,     // A JSON write, which json_writes.h translates.
   // No single Ringhold command has the same effect. This applies to module commands and malformed commands.
   kUnknown,
 };

@@ -77,8 +77,6 @@ class RemoteKeeper final : public Keeper {
   Result<raft_io::KeptList> list() override {
     const Result<ReplyValue> reply = link_.call({"ARCHIVE", "FLUSHES", link_.shard().id});
     if (!reply) return reply.error();
-    if (has_kind(*reply, ErrorKind::kUnknownSubcommand))
-      return Error{fmt::format("{} keeps no flushes: upgrade all servers and proxies", name())};
     if (reply->is_error()) return explain(*reply, link_.shard());
     return decode_list_of(*this, reply->text);
   }

@@ -207,16 +207,9 @@ Result<void> FitCheck::take(const Record& record) {
   for (const std::string_view item : record.items) bytes += item.size();
   const std::size_t shard = target_.layout.owner(record.key, *database);
   const ShardInfo& info = target_.shards[shard].info;
-  if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
-    if (record.is_first)
-      add_incompatible_key(record.database, record.key,
-                           {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
-    return {};
-  }
   if (info.level < kOwnLevel && !can_hold(info.level, needs_of(record.form(), record.items)))
     return Error{
-        fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
-                    "yet: upgrade all its servers",
+        fmt::format("key '{}' has a kind of value that its shard does not know yet: upgrade all its servers",
                     printable(record.key))};
   // Count the key twice, to leave room for the temporary name under which a large value is built.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();

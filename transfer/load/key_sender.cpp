@@ -106,10 +106,6 @@ Result<void> KeySender::take(const Record& record) {
 }
 
 Result<void> KeySender::send_timed_hash(const Record& record, const BackupKey& about) {
-  if (!run_.target().knows_field_deadlines(record.key, about.database)) {
-    if (selection_.skips(IncompatibilityKind::kFieldDeadlines)) return {};
-    return Error{fmt::format("key '{}': {}", printable(record.key), kFieldDeadlinesUnknown)};
-  }
   if (options_.deadlines_later_by == 0) return send_piece(record, about);
   std::vector<std::string> items(record.items.begin(), record.items.end());
   shift_field_deadlines(items, options_.deadlines_later_by);

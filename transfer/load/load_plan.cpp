@@ -25,8 +25,6 @@ Result<std::string> find_why_not_kept(Cluster& cluster, const Target& target, co
     const TargetShard& shard = target.shards[index];
     if ((target.layout.units_of(index) & units).none()) continue;
     if (!shard.info.is_durable) return fmt::format("shard '{}' is a cache", shard.name.name);
-    if (shard.info.level < kLevelOfKeptDeletions)
-      return fmt::format("shard '{}' has a server of an earlier release", shard.name.name);
     const Result<std::string> bytes =
         ShardLink(cluster, shard.name).call_for_text({"ARCHIVE", "FLUSHES", shard.name.id});
     if (!bytes) return bytes.error();

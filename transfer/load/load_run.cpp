@@ -38,8 +38,7 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
         const TargetShard& shard = target.shards[index];
         const std::optional<LoadJob>& job = shard.job;
         if (has_run(shard, spec.run) && !job->is_open()) return Result<void>();
-        const LoadJob* replaced = shard.status.takes_several_jobs ? find_job(shard.status.jobs, spec.name)
-                                                                  : job_for_old_loaders(shard.status.jobs);
+        const LoadJob* replaced = find_job(shard.status.jobs, spec.name);
         ShardLink link(cluster, shard.name);
         const Result<ReplyValue> reply = link.call(
             {"LOAD", "BEGIN", shard.name.id, std::to_string(token),
@@ -210,16 +209,12 @@ LoadCounts counts_of(const Target& target, std::uint64_t run) {
 }
 
 Result<void> LoadRun::check_no_other_job(const Target& target, const LoadSpec& spec) {
-  const bool takes_several = std::ranges::all_of(
-      target.shards, [](const TargetShard& shard) { return shard.status.takes_several_jobs; });
   for (const LoadSpec& other : target.all_open_jobs()) {
     if (other.name == spec.name) continue;
     if (other.conflicts_with(spec)) {
       const DatabaseSet both = other.databases & spec.databases;
       return unfinished_job_error(other, "also loads " + (both.any() ? describe(both) : "functions"));
     }
-    if (!takes_several)
-      return unfinished_job_error(other, "loads run side by side only once all servers are upgraded");
   }
   return {};
 }
@@ -247,7 +242,7 @@ Result<void> LoadRun::check_existing(const Target& target, const Options& option
     if (!target.layout.has_owner(database)) unowned.add(database);
   });
   if (unowned.any())
-    return Error{"databases 1 to 15 are not available yet: upgrade all servers and proxies first"};
+    return Error{"databases 1 to 15 are not available yet: start all servers of the cluster first"};
   const bool destroys = options.replaced.any() || options.existing == Existing::kOverwrite;
   if (destroys && options.earlier_runs &&
       !std::ranges::includes(*options.earlier_runs, target.completed_runs(options.spec.databases)))
@@ -335,8 +330,7 @@ LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& 
     }
     feed.has_ended = is_done(index);
     feeds_.push_back(std::make_unique<ShardFeed>(cluster, shard.name, std::move(feed)));
-    if (options.left_out_users && !is_done(index) && shard.info.level >= kLevelOfLeftOutUsers)
-      writer(index).add_left_out_users(*options.left_out_users);
+    if (options.left_out_users && !is_done(index)) writer(index).add_left_out_users(*options.left_out_users);
   }
 }
 
@@ -357,7 +351,7 @@ void LoadRun::clear(const Options& options) {
     if (spec_.mode == LoadMode::kClose) {
       target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
-      if ((options.forgets || loses_nothing) && target_.shards[shard].info.level >= kLevelOfKeptDeletions)
+      if (options.forgets || loses_nothing)
         writer(shard).add_mark({.kind = FlushMark::Kind::kForgotten, .id = spec_.flush_id()});
     }
     feeds_[shard]->seal({});
@@ -417,7 +411,7 @@ Result<LoadCounts> LoadRun::end(const std::string& position, const Look& look) {
     if (is_done(shard)) continue;
     const ShardInfo& info = target_.shards[shard].info;
     for (const ShardMark& one : marks_) {
-      if (one.shard == info.shard && info.level >= kLevelOfKeptDeletions) writer(shard).add_mark(one.mark);
+      if (one.shard == info.shard) writer(shard).add_mark(one.mark);
     }
     writer(shard).add_complete();
     feeds_[shard]->seal(position);

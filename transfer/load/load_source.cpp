@@ -177,12 +177,10 @@ class SourceLoad {
                                 format_period(std::chrono::milliseconds(std::abs(later))),
                                 later > 0 ? "behind" : "ahead of"));
     progress_.begin("checking");
-    // Look up the existing keys only if they must be known in advance, or if the shards' release is too old
-    // to report them after the merge.
+    // Look up the existing keys only if they must be known in advance.
     const bool may_ask =
         request_.confirm && (request_.always_asks || request_.existing == Existing::kOverwrite);
-    const bool probes = is_merge(request_.existing) &&
-                        (request_.is_dry_run || may_ask || !target_.has_level(kLevelOfKeptDeletions));
+    const bool probes = is_merge(request_.existing) && (request_.is_dry_run || may_ask);
     KeyProbe probe(cluster_, target_);
     FitCheck fit(cluster_.tasks(), progress_, selection(), target_,
                  {expired_until_, opened_.is_foreign, probes ? &probe : nullptr, source_now});
@@ -500,7 +498,7 @@ class SourceLoad {
     report_counts(*counts, report_);
     if (opened_.moment_by_clock != 0)
       report_.lines.back() += ", as of " + format_time(opened_.moment_by_clock);
-    if (target_.has_level(kLevelOfKeptDeletions)) plan_.keys_in_both = run_->existing_keys();
+    plan_.keys_in_both = run_->existing_keys();
     add_plan_to_report();
     return std::move(report_);
   }

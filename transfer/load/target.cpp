@@ -62,10 +62,6 @@ DatabaseSet Target::in_use(DatabaseSet databases) const {
   return used;
 }
 
-bool Target::has_level(ReleaseLevel level) const {
-  return std::ranges::all_of(shards, [level](const TargetShard& shard) { return shard.info.level >= level; });
-}
-
 ClockOffset Target::clock_nearest_to(const ClockOffset& other) const {
   const auto distance = [&other](const TargetShard& shard) { return std::abs(shard.clock.ahead_of(other)); };
   return std::ranges::min_element(shards, {}, distance)->clock;

@@ -40,15 +40,10 @@ struct Target {
   std::uint64_t preexisting_keys(Database database) const;
   // Returns the subset of `databases` for which preexisting_keys() is not 0.
   DatabaseSet in_use(DatabaseSet databases) const;
-  bool has_level(ReleaseLevel level) const;
   // Returns the clock of the shard that differs least from `other`.
   ClockOffset clock_nearest_to(const ClockOffset& other) const;
   // Returns the attempts (LoadSpec::run) in these databases that some shard has ended with success.
   std::set<std::uint64_t> completed_runs(DatabaseSet databases) const;
-  // True if the shard that owns `key` supports expiry times on hash fields.
-  bool knows_field_deadlines(std::string_view key, Database database) const {
-    return can_hold(shards[layout.owner(key, database)].info.level, kTimedHashNeeds);
-  }
 
   Layout layout;
   std::vector<TargetShard> shards;  // In the same order as `layout.shards`.

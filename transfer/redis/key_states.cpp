@@ -29,9 +29,6 @@ class DigestSink final : public RecordSink {
       largest_ = std::max({largest_, item.size(), text_.size()});
     }
     if (!record.is_last || digest_.has_expired()) return {};
-    if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, database_))
-      return take_incompatible(record.database, record.key,
-                               {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
     if (record.type == ValueType::kString) digest_.add(text_);
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;

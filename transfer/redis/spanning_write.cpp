@@ -107,10 +107,6 @@ Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view 
   const std::string_view words[] = {"LOAD", "READ", name.id, what, key};
   Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowShardTimeout);
   if (!reply) return reply;
-  if (has_kind(*reply, ErrorKind::kUnknownSubcommand))
-    return Error{fmt::format(
-        "the source has combined keys of several slots, which shard '{}' cannot follow: upgrade it",
-        name.name)};
   if (reply->is_error()) return explain(*reply, name);
   has_lost_steps_ = reply->elements.size() != 2 || reply->elements[0].text != run_.position(shard);
   if (has_lost_steps_)

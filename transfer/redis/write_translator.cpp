@@ -95,11 +95,6 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
   switch (rewrite_redis_write(words, now, rewritten_)) {
     case WriteKind::kIgnored:
       return {};
-    case WriteKind::kFieldDeadlines:
-      if (is_database_imported_ && target_database_ &&
-          !options_.target->knows_field_deadlines(words[1], *target_database_))
-        return leave_out(words[1], IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown);
-      break;
     case WriteKind::kJson:
       for (const std::vector<std::string_view>& write : split_json_write(words)) {
         if (Result<void> taken = translate_json_write_command(write, now); !taken) return taken;
@@ -158,9 +153,9 @@ Result<void> WriteTranslator::translate_json_write_command(Words words, UnixMs n
   if (!is_database_imported_ || !options_.selection->takes(database_, key)) return {};
   if (!target_database_) return add(words, key);
   if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
-  const std::optional<JsonTranslation> known = translate_json_write(
-      words, {options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack,
-              options_.target->shards[owner(key)].info.level, std::nullopt, has_huge_integers()});
+  const std::optional<JsonTranslation> known =
+      translate_json_write(words, {options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack,
+                                   std::nullopt, has_huge_integers()});
   if (!known) return mark_stale(words, key);
   if (known->writes_huge_integer) options_.has_huge_integers = true;
   for (const std::vector<std::string>& command : known->commands) {
@@ -262,8 +257,6 @@ Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   for (const std::string& text : value.warnings) warn(text);
   if (value.incompatibility)
     return leave_out(key, value.incompatibility->reason, value.incompatibility->detail);
-  if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_database_))
-    return leave_out(key, IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown);
   const std::vector<std::string_view> items(value.items.begin(), value.items.end());
   if (!can_hold(options_.target->shards[owner(key)].info.level, needs_of(value.form, items)))
     return cannot_follow(cause, kNeedsUpgrade);
@@ -386,8 +379,7 @@ Result<void> WriteTranslator::add(Words words, std::string_view key) {
                                      database_));
   const std::size_t shard = owner(key);
   const CommandRow* row = find_command_row(words);
-  if (row != nullptr && needs_level_above(options_.target->shards[shard].info.level, *row, words) &&
-      effects_of(*row, words).level >= kLevelOfRedis88)
+  if (row != nullptr && needs_level_above(options_.target->shards[shard].info.level, *row, words))
     return cannot_follow(words, kNeedsUpgrade);
   const std::uint64_t bytes_max = options_.target->shards[shard].info.value_bytes_max;
   if (std::any_of(words.begin(), words.end(),

@@ -57,10 +57,4 @@ async function showManual() {
   }
 }
 
-// Redirects for old links, such as those in copies of an earlier alerts.yml. The proxy cannot redirect them,
-// because it never sees a URL's fragment.
-if ((location.pathname + location.hash).endsWith('/operations#resize')) history.replaceState(null, '', 'resizing');
-if ((location.pathname + location.hash).endsWith('/operations#backups-of-caches')) history.replaceState(null, '', 'caches#save-the-keys');
-if ((location.pathname + location.hash).endsWith('/guarantees#writes')) history.replaceState(null, '', 'guarantees#what-to-do-about-errors');
-if ((location.pathname + location.hash).endsWith('/guarantees#keys-of-several-shards')) history.replaceState(null, '', 'databases#keys-of-several-shards');
 showManual();

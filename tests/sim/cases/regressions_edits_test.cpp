@@ -103,27 +103,6 @@ TEST_CASE("regression: a MEMBER command counts though servers.json says the same
   CHECK(w.agrees_within(seconds(10)));
 }
 
-TEST_CASE(
-    "regression: an edit that moves slots waits for a shard that is down, and may be of an earlier release") {
-  ClusterWorld w(Plan{.servers = 3, .replicas = 1, .spares = 0}, ClusterWorld::NothingRuns{});
-  const ShardSpec third = w.listed.back();
-  w.unlist(2);
-  w.save();
-  for (SimServer& server : w.cluster.servers()) w.cluster.start(server);
-  REQUIRE(w.cluster.start(w.cluster.proxies().front()));
-  REQUIRE(w.agrees_within(seconds(5)));
-  w.cluster.crash(w.server(1), CrashMode::kReset);
-  w.sim.run_for(seconds(1));
-  w.listed.push_back(third);
-  w.save();
-  w.sim.run_for(seconds(2));
-  const std::string status = w.ask(w.connect(), {"CLUSTER", "STATUS"});
-  INFO(status);
-  CHECK(status.find("to report that all its replicas") != std::string::npos);
-  w.cluster.start(w.server(1));
-  CHECK(w.agrees_within(seconds(10)));
-}
-
 TEST_CASE("regression: a replica does not leave while one that has just died is needed in its place") {
   ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0});
   REQUIRE(w.sim.run_until([&] { return w.cluster.incomplete_shard(w.listed).empty(); }, seconds(5)));

@@ -278,7 +278,6 @@ TEST_CASE("regression: a leader is found although it was announced before its sh
   const Id128 former{{2}};
   RouterWorld w(seconds(2), /*shard_is_up=*/false);
   w.leadership = {3, w.address.text(), former};
-  w.advertised = w.address.text();
   w.start_shard();
   change_shard_id(w, drawn);
   change_shard_id(w, former);

@@ -74,7 +74,7 @@ TEST_CASE("runs: a command that is held behind a run does not time out before it
   CHECK(w.replies.text.at(2).starts_with("-UNCERTAIN"));
 }
 
-TEST_CASE("runs: nothing is sent to a server that is older than the first release") {
+TEST_CASE("runs: nothing is sent to a server that is older than release 0.4.0") {
   RunWorld w(/*is_durable=*/false, kOldestPeerLevel - 1);
   w.send({{"SET", "k", "v"}});
   w.pass(seconds(3));

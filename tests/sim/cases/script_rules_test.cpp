@@ -10,18 +10,13 @@ namespace {
 
 struct ScriptWorld : ClusterWorld {
   // The clock of the second shard is `ahead_ms` ahead of the first one's.
-  explicit ScriptWorld(std::uint32_t replicas, std::int64_t ahead_ms = 0, ReleaseLevel level = kOwnLevel)
-      : ClusterWorld(plan_of(replicas, level)) {
+  explicit ScriptWorld(std::uint32_t replicas, std::int64_t ahead_ms = 0)
+      : ClusterWorld(Plan{.servers = 2, .replicas = replicas, .spares = 0}) {
     REQUIRE(ask(client, {"DEL", first, second}) == ":0\r\n");
     constexpr std::int64_t kStartingSkewMs = 200;  // no clock is to be set back
     server(0).process->set_wall_skew(kStartingSkewMs);
     server(1).process->set_wall_skew(kStartingSkewMs + ahead_ms);
     sim.run_for(seconds(3));
-  }
-  static Plan plan_of(std::uint32_t replicas, ReleaseLevel level) {
-    Plan plan{.servers = 2, .replicas = replicas, .spares = 0};
-    plan.first_level = level;
-    return plan;
   }
 
   // The second shard gets its LOCK 150 ms after the first. Returns the last reply.
@@ -131,13 +126,6 @@ TEST_CASE("script rules: a clock that is slightly ahead makes no key of another 
           "*2\r\n:1\r\n:1\r\n");
     CHECK(w.loops.front()->turn_time() - set_at >= milliseconds(30));
   }
-}
-
-TEST_CASE("script rules: shards of the level before run their parts at the times of their locks") {
-  ScriptWorld w(1, 0, kLevelOfCommonTime - 1);
-  w.ask(w.client, {"MSETEX", "2", w.first, "5", w.second, "5", "PX", "100"});
-  CHECK(w.ask_with_late_lock({{"MULTI"}, {"INCR", w.first}, {"INCR", w.second}, {"EXEC"}}) ==
-        "*2\r\n:6\r\n:1\r\n");
 }
 
 TEST_CASE(

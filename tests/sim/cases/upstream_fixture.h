@@ -163,7 +163,7 @@ struct RouterWorld : AcceptHandler {
     peers.push_back(
         std::make_unique<ScriptedPeer>(shard_loop, std::move(stream), *topology.current(), leadership));
     peers.back()->level = level;
-    peers.back()->advertised = advertised;
+    peers.back()->advertised = address.text();
   }
 
   void on_router(const std::function<void()>& code) { sim.run_on(proxy_loop, code); }
@@ -195,7 +195,6 @@ struct RouterWorld : AcceptHandler {
   TopologyHolder topology;
   LeaderMessage leadership;        // what the shard says in its next Welcome; a cache says nothing
   ReleaseLevel level = kOwnLevel;  // likewise
-  std::string advertised;          // likewise; older releases do not send their IP address
   std::unique_ptr<Listener> listener;
   std::vector<std::unique_ptr<ScriptedPeer>> peers;  // connections to the shard, the newest last
   Replies replies{sim};

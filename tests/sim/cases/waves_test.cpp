@@ -27,7 +27,7 @@ std::string places_in_chain(RunWorld& w) {
 
 // The first read is answered, and the rest is in flight: INCR a, then a chain.
 struct ChainInFlight : RunWorld {
-  explicit ChainInFlight(ReleaseLevel shard_level = kOwnLevel) : RunWorld(/*is_durable=*/true, shard_level) {
+  ChainInFlight() : RunWorld(/*is_durable=*/true) {
     send({{"GET", "a"},
           {"INCR", "a"},
           {"GET", "b"},
@@ -47,14 +47,6 @@ TEST_CASE("waves: reads with a write behind them are kept, and others stay out o
   CHECK(w.received() == "aabbxcc");
   CHECK(places_in_chain(w) == "-sHC-CC");
   CHECK(w.shard().commands[6].sequence == w.shard().commands[2].sequence + 3);
-}
-
-TEST_CASE("waves: a shard with an older replica gets no chain") {
-  ChainInFlight w(kLevelOfKeptReads - 1);
-  CHECK(w.received() == "aab");
-  w.answer(2);
-  CHECK(w.received() == "aabbxc");
-  CHECK(places_in_chain(w).find_first_of("HC") == std::string::npos);
 }
 
 TEST_CASE("waves: after a lost link, a chain is sent again at once, with its stamps") {

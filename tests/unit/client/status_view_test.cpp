@@ -244,7 +244,7 @@ TEST_CASE("render_status: the newest backup") {
 
 TEST_CASE("render_status: an open job, and what to do about it") {
   const auto shown = [](const std::string& job) {
-    return *render_status(R"({"job": {"title": "import x", )" + job + "}}", {});
+    return *render_status(R"({"jobs": [{"title": "import x", )" + job + "}]}", {});
   };
   CHECK(shown(R"("phase": "loading")")
             .ends_with("import: `import x` has not ended. If it was interrupted, the same command resumes "

@@ -33,10 +33,7 @@ struct SizedCluster final : Rng {
     for (std::size_t i = 0; i < shards.size(); ++i) {
       shards[i].keys = 0;
       shards[i].bytes = kMiB;
-      shards[i].memory = {.room = rooms[i],
-                          .freeing_bytes = kMiB,
-                          .is_current = true,
-                          .large_slots = std::vector<SlotSize>()};
+      shards[i].memory = {.room = rooms[i], .freeing_bytes = kMiB, .is_current = true};
     }
     for (std::uint32_t unit = 0; unit < topology.units(); ++unit) {
       ShardStatus& shard = shards[topology.owner_of_unit(unit)];
@@ -44,7 +41,7 @@ struct SizedCluster final : Rng {
       if (unit >= kSlotCount && sizes[unit] > 0) {
         shard.databases.push_back({database_of(first_slot_of(unit)), 1, 0, sizes[unit]});
       } else if (sizes[unit] >= kLargeSlotBytesMin) {
-        shard.memory.large_slots->push_back({static_cast<std::uint16_t>(unit), 1, sizes[unit]});
+        shard.memory.large_slots.push_back({static_cast<std::uint16_t>(unit), 1, sizes[unit]});
       }
     }
     return shards;
@@ -175,12 +172,10 @@ TEST_CASE("balance: a plan says what it assumes, and an edit gets the next revis
   file.servers[0].weight = 100;
   file.servers.push_back({"s2", 1, {{"h2", 1}}});
   std::vector<ShardStatus> reports = cluster.reports();
-  reports[0].memory.large_slots.reset();
   reports[1].keys.reset();
   const std::string json = balance_json(
       {file, forecast_memory(cluster.topology, reports, cluster.preview(file))}, cluster.topology);
-  for (const char* part : {"s0 runs an earlier release", "s1 has not reported", "s2 has weight 1",
-                           "s2 is assumed", R"(\"revision\": 5)"})
+  for (const char* part : {"s1 has not reported", "s2 has weight 1", "s2 is assumed", R"(\"revision\": 5)"})
     check_mentions(json, part);
 }
 

@@ -71,11 +71,6 @@ TEST_CASE("warnings: each trouble has one") {
     CHECK(warned(status).starts_with(
         "quorum: shard b cannot lose another server: do not stop 10.0.0.1:2 or 10.0.0.2:2\n"));
   }
-  SUBCASE("an earlier release has members that are not listed") {
-    status.shards[1].unlisted_replicas = 1;
-    CHECK(
-        warned(status).starts_with("leaving: shard b still has members that are no longer in servers.json"));
-  }
   SUBCASE("one machine without --zone") {
     for (ReplicaStatus& replica : replicas) replica.zone = replica.machine = "127.0.0.1";
     CHECK(warned(status).empty());

@@ -104,7 +104,6 @@ TEST_CASE("followed values: what arrives is what there is, whatever is done to i
     fill_with_large_values(hand.source);
     REQUIRE(hand.open());
     SlotCopy copy(hand.source, hand.slots);
-    copy.set_target_level(kOwnLevel);
     for (int round = 0; round < 400; ++round) {
       if (!copy.is_done()) REQUIRE(hand.copy_some(copy));
       for (auto i = hand.random() % 12; i > 0; --i) run_one_of(kEditingCommands, hand, kNow + round);
@@ -117,22 +116,16 @@ TEST_CASE("followed values: what arrives is what there is, whatever is done to i
   }
 }
 
-TEST_CASE("followed values: only the edits are left for the fence, if the target understands them") {
-  const auto bytes_left = [](ReleaseLevel target) {
-    Hand hand;
-    hand.choose({1});
-    fill_with_large_values(hand.source);
-    REQUIRE(hand.open());
-    SlotCopy copy(hand.source, hand.slots);
-    copy.set_target_level(target);
-    while (!copy.is_done()) REQUIRE(hand.copy_some(copy));
-    for (const std::string_view& command : kEditingCommands) run_one_of({&command, 1}, hand, kNow);
-    const std::size_t bytes = hand.finish(copy);
-    CHECK(contents_of(hand.target, hand.slots) == contents_of(hand.source, hand.slots));
-    return bytes;
-  };
-  CHECK(bytes_left(kOwnLevel) < 3000);  // half of the smallest value
-  CHECK(bytes_left(kLevelOfValueEdits - 1) > 30'000);
+TEST_CASE("followed values: only the edits are left for the fence") {
+  Hand hand;
+  hand.choose({1});
+  fill_with_large_values(hand.source);
+  REQUIRE(hand.open());
+  SlotCopy copy(hand.source, hand.slots);
+  while (!copy.is_done()) REQUIRE(hand.copy_some(copy));
+  for (const std::string_view& command : kEditingCommands) run_one_of({&command, 1}, hand, kNow);
+  CHECK(hand.finish(copy) < 3000);  // half of the smallest value
+  CHECK(contents_of(hand.target, hand.slots) == contents_of(hand.source, hand.slots));
 }
 
 TEST_CASE("followed values: edits that do not fit the value are refused") {

@@ -55,7 +55,6 @@ TEST_CASE("moved values: fields keep their times to live, also those that change
   }
   REQUIRE(hand.open(kNow, kNow + kLater));
   SlotCopy copy(hand.source, hand.slots);
-  copy.set_target_level(kOwnLevel);
   for (int i = 0; i < 400; i += 20) {
     REQUIRE(hand.copy_some(copy));
     run(hand.source, "HPEXPIRE large 300 FIELDS 8" + numbered(" f", i, i + 8));
@@ -103,14 +102,6 @@ TEST_CASE("moved values: the latest deadline stays the latest on a clock that is
   run(hand.source, fmt::format("SET key value PXAT {}", kLatest - 7));
   SUBCASE("at this level") {
     hand.move_all(/*later=*/300);
-    CHECK(run(hand.target, "PEXPIRETIME key") == fmt::format(":{}\r\n", kLatest));
-  }
-  SUBCASE("a target of an earlier level gets one that leaves room") {
-    hand.target.set_level(kLevelOfMovedTimes - 1);
-    REQUIRE(hand.open(kNow, kNow + limits::kClockSkewMax.count()));
-    SlotCopy copy(hand.source, hand.slots);
-    copy.set_target_level(hand.target.level());
-    hand.finish(copy);
     CHECK(run(hand.target, "PEXPIRETIME key") == fmt::format(":{}\r\n", kLatest));
   }
   SUBCASE("an earlier log is applied as it was") {

@@ -70,7 +70,6 @@ TEST_CASE_FIXTURE(RepliesOnTheirWay, "reply copy: only what has changed last goe
 
 TEST_CASE_FIXTURE(RepliesOnTheirWay, "reply copy: a large reply goes with its own slot") {
   execute(stamp(1, 1), large, staying);
-  CHECK(ReplyCopy(kept, slots, kLevelOfRepliesAhead - 1).next(SIZE_MAX).size() > large.size());
   ReplyCopy copy(kept, slots, kOwnLevel);
   CHECK(send_replies(copy, Arrival::Step::kEnd, SIZE_MAX) < 100);
   CHECK(retry(stamp(1, 1)).verdict == ReplyRecords::Verdict::kTooLate);

@@ -133,16 +133,6 @@ TEST_CASE_FIXTURE(Fixture, "http stream: a part of a value") {
         "the value has only 2 bytes, none of them in this range\n");
 }
 
-TEST_CASE_FIXTURE(Fixture, "http stream: a data server that knows no ranges is asked for the whole") {
-  replies = {"-ERR syntax error\r\n",
-             "*4\r\n$6\r\nstring\r\n$16\r\n0123456789abcdef\r\n:-1\r\n$5\r\nhello\r\n"};
-  receive(kGetPart);
-  CHECK(commands.ends_with(kGetCommand));
-  const std::string text = sent();
-  CHECK(text.starts_with("HTTP/1.1 200 OK\r\n"));
-  CHECK(text.ends_with("\r\n\r\nhello"));
-}
-
 TEST_CASE_FIXTURE(Fixture, "http stream: chunks that are not the whole, as their Content-Range said") {
   const std::string head =
       "PUT /key/k HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\nContent-Range: bytes 0-4/5\r\n\r\n";

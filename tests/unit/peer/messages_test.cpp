@@ -56,7 +56,7 @@ TEST_CASE("messages: a command survives a round trip") {
   CHECK(decoded == args);
 }
 
-TEST_CASE("messages: a command without a series has only the bytes that older releases know") {
+TEST_CASE("messages: a command without a series cannot end one") {
   const ByteBuffer arguments;
   CommandMessage message = sample_command(arguments);
   ByteBuffer plain;
@@ -202,7 +202,7 @@ TEST_CASE("messages: a command never carries the node role") {
 }
 
 TEST_CASE("messages: hello, welcome and edit survive; truncated ones are refused") {
-  HelloMessage hello{42, 3, "proxy 127.0.0.1:9443", {}, {1, Epoch{5}}, kFirstLevel};
+  HelloMessage hello{42, 3, "proxy 127.0.0.1:9443", {}, {1, Epoch{5}}, kOldestPeerLevel};
   hello.cluster.bytes[0] = 1;
   ByteBuffer out;
   write_message(out, hello);
@@ -214,6 +214,7 @@ TEST_CASE("messages: hello, welcome and edit survive; truncated ones are refused
   CHECK(read.name == hello.name);
   CHECK(read.cluster == hello.cluster);
   CHECK(read.version == hello.version);
+  CHECK(read.level == kOldestPeerLevel);
   for (std::size_t n = 0; n < body.size(); ++n) CHECK_FALSE(read_message(body.substr(0, n), read));
 
   ByteBuffer edit_out;
@@ -224,29 +225,15 @@ TEST_CASE("messages: hello, welcome and edit survive; truncated ones are refused
   CHECK(edit.servers == "{}");
 }
 
-TEST_CASE("messages: what is more than an edit is none for an earlier release") {
-  ByteBuffer out;
-  write_message(out, EditMessage{7, {1, Epoch{5}}, false, "{}", {}, EditAsk::kCarefulEdit});
-  const std::string body(body_of(out, PeerMessage::kEdit));
-  EditMessage edit;
-  REQUIRE(read_message(body, edit));
-  CHECK(edit.ask == EditAsk::kCarefulEdit);
-  CHECK(edit.servers == "{}");
-  // It reads as far as the founders: an edit without servers, which it refuses.
-  constexpr std::size_t kAskAndServers = 1 + 1 + 2;
-  REQUIRE(read_message(body.substr(0, body.size() - kAskAndServers), edit = {}));
-  CHECK(edit.ask == EditAsk::kEdit);
-  CHECK(edit.servers.empty());
-
-  ByteBuffer answered;
-  write_message(answered, EditResultMessage{7, EditStatus::kPromised, "", EditAsk::kPromise});
-  EditResultMessage result;
-  const std::string answer(body_of(answered, PeerMessage::kEditResult));
-  REQUIRE(read_message(answer, result));
-  CHECK(result.status == EditStatus::kPromised);
-  CHECK(result.ask == EditAsk::kPromise);
-  REQUIRE(read_message(answer.substr(0, answer.size() - 1), result = {}));
-  CHECK(result.ask == EditAsk::kEdit);
+TEST_CASE("messages: an unknown request is read as an edit without servers, which is refused") {
+  for (const int unknown : {1, 2, 3, 9}) {
+    ByteBuffer out;
+    write_message(out, EditMessage{7, {1, Epoch{5}}, false, "{}", {}, static_cast<EditAsk>(unknown)});
+    EditMessage edit;
+    REQUIRE(read_message(body_of(out, PeerMessage::kEdit), edit));
+    CHECK(edit.ask == EditAsk::kEdit);
+    CHECK(edit.servers.empty());
+  }
 }
 
 TEST_CASE("messages: a moving edit names caches, a hand-over and an arrival have a payload") {
@@ -271,20 +258,6 @@ TEST_CASE("messages: a moving edit names caches, a hand-over and an arrival have
   const std::string encoded = encode_hand_over(hand_over);
   CHECK(decode_hand_over(encoded) == hand_over);
   for (std::size_t n = 0; n < encoded.size(); n += 100) CHECK_FALSE(decode_hand_over(encoded.substr(0, n)));
-}
-
-TEST_CASE("messages: what troubles a server is said; without it, the first release understands all") {
-  const auto encoded = [](const std::string& trouble) {
-    ByteBuffer out;
-    write_message(out, WelcomeMessage{"a", {}, {}, 0, {7, "10.0.0.1:9443", {}, trouble}, kFirstLevel});
-    return std::string(body_of(out, PeerMessage::kWelcome));
-  };
-  WelcomeMessage welcome;
-  REQUIRE(read_message(encoded("no log"), welcome));
-  CHECK(welcome.leadership.trouble == "no log");
-  REQUIRE(read_message(encoded(""), welcome));
-  CHECK(welcome.leadership == LeaderMessage{7, "10.0.0.1:9443", {}, ""});
-  CHECK(encoded("").size() + 1 + 6 == encoded("no log").size());
 }
 
 TEST_CASE("messages: what a later release appends is not looked at") {
@@ -331,7 +304,7 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   CHECK(read_message(extended(EditMessage{7, {}, false, "{}", {}}, PeerMessage::kEdit), edit));
 }
 
-TEST_CASE("messages: a pong says which members vote, and older proxies understand it") {
+TEST_CASE("messages: a pong says which members vote") {
   PongMessage pong;
   pong.followers = {{Id128{{1}}, 10, false}, {Id128{{2}}, 20, true}};
   ByteBuffer out;
@@ -339,20 +312,14 @@ TEST_CASE("messages: a pong says which members vote, and older proxies understan
   PongMessage read;
   REQUIRE(read_message(body_of(out, PeerMessage::kPong), read));
   CHECK(read.followers == pong.followers);
-  // The first of them refuse one that goes on behind the last follower's bytes.
-  CHECK(body_of(out, PeerMessage::kPong).back() == 20);
 }
 
-TEST_CASE("messages: long waits come at the end of a pong, where older releases ignore them") {
+TEST_CASE("messages: a pong has a limited number of long waits") {
   PongMessage pong;
-  pong.site.machine = "m1";
-  ByteBuffer without;
-  write_message(without, pong);
   pong.long_waits = {{"script", std::chrono::seconds(3), "a script is running"}};
   ByteBuffer with;
   write_message(with, pong);
   const std::string_view body = body_of(with, PeerMessage::kPong);
-  CHECK(body.starts_with(body_of(without, PeerMessage::kPong)));
   PongMessage read;
   REQUIRE(read_message(body, read));
   CHECK(read.long_waits == pong.long_waits);
@@ -388,13 +355,12 @@ TEST_CASE("messages: a pong tells what the store's bound is, and what happens th
   CHECK(read.max_memory == 12345678);
   CHECK(read.eviction == "volatile-lru");
   CHECK_FALSE(read.is_busy);
-  // Of a release that does not say it.
-  PongMessage earlier;
-  REQUIRE(read_message(body.substr(0, body.size() - 17), earlier));
-  CHECK(earlier.eviction.empty());
+  // A sender may leave out the empty fields at the end.
+  PongMessage shorter;
+  REQUIRE(read_message(body.substr(0, body.find(pong.eviction) + pong.eviction.size()), shorter));
+  CHECK(shorter.eviction == "volatile-lru");
 }
 
-// The first one is not said: releases that know of none see the messages that they know.
 TEST_CASE("messages: a pong tells that a script takes long, also if there is nothing else to tell") {
   PongMessage pong;
   pong.is_busy = true;
@@ -405,7 +371,7 @@ TEST_CASE("messages: a pong tells that a script takes long, also if there is not
   CHECK(read.is_busy);
 }
 
-TEST_CASE("messages: a pong tells what is refused, and is no longer than before if nothing is") {
+TEST_CASE("messages: a pong tells what is refused") {
   const auto again = [](const PongMessage& pong) {
     ByteBuffer out;
     write_message(out, pong);
@@ -423,10 +389,6 @@ TEST_CASE("messages: a pong tells what is refused, and is no longer than before 
   CHECK(again(pong).refuses_keys);
   CHECK_FALSE(again(pong).refuses_data);
   CHECK(again(pong).is_busy);
-  pong.refuses_keys = false;
-  ByteBuffer out;
-  write_message(out, pong);
-  CHECK(body_of(out, PeerMessage::kPong).back() == 1);
 }
 
 TEST_CASE("messages: a pong names the ping that it answers, and tells of differences") {
@@ -479,46 +441,12 @@ TEST_CASE("messages: a pong has the members of its shard") {
   CHECK_FALSE(read_message(body.substr(0, body.size() - 1), read));
 }
 
-TEST_CASE("messages: both sides of a link, pongs and those who join say a level, if it is not the first") {
-  const auto encoded = [](const auto& message, PeerMessage type) {
-    ByteBuffer out;
-    write_message(out, message);
-    return std::string(body_of(out, type));
-  };
-  WelcomeMessage welcome{"a", {}, {}, 0, {7, "10.0.0.1:9443", {}, ""}, kFirstLevel};
-  HelloMessage hello{42, 3, "proxy", {}, {}, kFirstLevel};
-  JoinMessage join{{}, {}, "10.0.0.1:9443", kFirstLevel};
-  PongMessage pong;
-  const std::size_t welcome_bytes = encoded(welcome, PeerMessage::kWelcome).size();
-  const std::size_t join_bytes = encoded(join, PeerMessage::kJoin).size();
-  const std::size_t pong_bytes = encoded(pong, PeerMessage::kPong).size();
-  CHECK(welcome_bytes == 2 + 16 + 2 + 1 + 1 + 14 + 16);
-  CHECK(join_bytes == 16 + 16 + 14);
-  CHECK(encoded(hello, PeerMessage::kHello).size() == 8 + 1 + 6 + 16 + 2);
-  HelloMessage hello_again;
-  WelcomeMessage welcome_again;
-  JoinMessage join_again;
-  pong.waits = "h:1 is full";
-  for (const ReleaseLevel level : {ReleaseLevel{2}, kFirstLevel}) {
-    hello.level = welcome.level = join.level = pong.log_level = level;
-    REQUIRE(read_message(encoded(hello, PeerMessage::kHello), hello_again));
-    CHECK(hello_again.level == level);
-    REQUIRE(read_message(encoded(welcome, PeerMessage::kWelcome), welcome_again));
-    REQUIRE(read_message(encoded(join, PeerMessage::kJoin), join_again));
-    PongMessage pong_again;
-    REQUIRE(read_message(encoded(pong, PeerMessage::kPong), pong_again));
-    CHECK(welcome_again.level == level);
-    CHECK(welcome_again.leadership == welcome.leadership);
-    CHECK(join_again.level == level);
-    CHECK(pong_again.log_level == level);
-    CHECK(pong_again.waits == "h:1 is full");
-  }
-  pong.waits.clear();
-  // Behind a trouble that is empty; behind keys with a deadline of which there are none.
-  welcome.level = join.level = pong.log_level = 2;
-  CHECK(encoded(welcome, PeerMessage::kWelcome).size() == welcome_bytes + 2);
-  CHECK(encoded(join, PeerMessage::kJoin).size() == join_bytes + 1);
-  CHECK(encoded(pong, PeerMessage::kPong).size() == pong_bytes + 7);
+TEST_CASE("messages: a server that wants to join says its level") {
+  ByteBuffer out;
+  write_message(out, JoinMessage{{}, {}, "10.0.0.1:9443", kOldestPeerLevel});
+  JoinMessage join;
+  REQUIRE(read_message(body_of(out, PeerMessage::kJoin), join));
+  CHECK(join.level == kOldestPeerLevel);
 }
 
 TEST_CASE("messages: a reply written in place equals one written whole") {

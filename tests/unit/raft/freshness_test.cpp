@@ -106,15 +106,6 @@ TEST_CASE("freshness: heartbeats that come late are no news") {
   CHECK(follower.core->shown_until() == begin + milliseconds(50));
 }
 
-TEST_CASE("freshness: a leader of an older release brings no news") {
-  Alone follower;
-  follower.hear(2, 1, Heartbeat{1, {}, CommitNews{}});
-  CHECK_FALSE(follower.core->lacks_commit_news());
-  follower.hear(2, 1, Heartbeat{2, {}, std::nullopt});
-  CHECK(follower.core->lacks_commit_news());
-  CHECK_FALSE(follower.core->shown_until().has_value());
-}
-
 TEST_CASE("paused machine: a leader whose clock stood still relies on no lease once it has heard anybody") {
   Alone leader;
   leader.lead();

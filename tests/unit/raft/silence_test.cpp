@@ -43,21 +43,6 @@ TEST_CASE("silence: it ends with the leader's next heartbeat, or with the connec
   CHECK(campaigns(other));
 }
 
-TEST_CASE("silence: a leader goes on leading while its followers are busy, but not for ever") {
-  Alone alone;
-  alone.lead();
-  const auto busy = [&alone](std::uint8_t follower) {
-    alone.hear(follower, 1, HeartbeatReply{.round = 0, .at = alone.now, .silence = std::chrono::hours(1)});
-  };
-  busy(2);
-  alone.now += std::chrono::seconds(4);
-  alone.step(Tick{});
-  CHECK(alone.core->is_leader());
-  alone.now += std::chrono::seconds(2);
-  alone.step(Tick{});
-  CHECK_FALSE(alone.core->is_leader());
-}
-
 TEST_CASE("silence: signs of life postpone elections, and give no lease") {
   Alone leader;
   leader.lead();

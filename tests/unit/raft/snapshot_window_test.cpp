@@ -9,13 +9,13 @@ constexpr Bounds kThreeChunks{.memory_bytes = 0, .chunk_bytes = 2, .window_chunk
 
 // A leader that has offered a snapshot of five chunks to number 3.
 struct Offering : Alone {
-  explicit Offering(bool queues_chunks = true) : Alone({.bounds = kThreeChunks}) {
+  Offering() : Alone({.bounds = kThreeChunks}) {
     lead();
     accept(2, 1);
     step(Compacted{snapshot, {2}});
     hear(3, 1, AppendReply{.previous = {0}, .hint = {}});
     REQUIRE(is_sending());
-    step(SnapshotReady{replica(3), snapshot, queues_chunks});
+    step(SnapshotReady{replica(3), snapshot});
   }
   bool is_sending() const { return core->progress(replica(3))->transfer.has_value(); }
   // The chunks that are sent after this reply.
@@ -50,12 +50,6 @@ TEST_CASE("snapshot window: each stored chunk makes room for one, and lost ones 
   CHECK(leader.reply(2) == Offsets{2, 4, 6});
   leader.wait(1);
   CHECK(leader.reply(4) == Offsets{8});  // late, but not lost
-}
-
-TEST_CASE("snapshot window: an older release gets one chunk at a time") {
-  Offering leader(/*queues_chunks=*/false);
-  CHECK(leader.reply(0) == Offsets{0});
-  CHECK(leader.reply(2) == Offsets{2});
 }
 
 TEST_CASE("snapshot window: a load may take any time while it makes progress") {

@@ -63,9 +63,8 @@ std::vector<raft::Message> all_kinds() {
           message(raft::SnapshotReply{snapshot.id, raft::SnapshotReply::Status::kInstalled, 5000, {1000}})};
 }
 
-// As a release says it that knows fewer fields.
-raft::Message as_older(raft::Message message) {
-  if (auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) heartbeat->news.reset();
+// A sign of life from a follower has no time.
+raft::Message shortest_form(raft::Message message) {
   if (auto* reply = std::get_if<raft::HeartbeatReply>(&message.body)) reply->at.reset();
   return message;
 }
@@ -174,32 +173,25 @@ TEST_CASE("raft messages: cut off anywhere they are refused; what a later releas
     CAPTURE(whole.body.index());
     const PeerMessage type = type_of(whole.body);
     const std::string body = body_of(encoded(whole));
-    const std::size_t older = body_of(encoded(as_older(whole))).size();
+    const std::size_t shortest = body_of(encoded(shortest_form(whole))).size();
     for (std::size_t n = 0; n < body.size(); ++n) {
-      CHECK(decoded(framed(type, body.substr(0, n))).ok() == (n == older));
+      CHECK(decoded(framed(type, body.substr(0, n))).ok() == (n == shortest));
     }
     CHECK(decoded(framed(type, body + '\0')).ok());
   }
 }
 
-TEST_CASE(
-    "raft messages: a heartbeat says what is committed, and when that was; one of an older release does "
-    "not") {
+TEST_CASE("raft messages: a heartbeat says what is committed, and when that was") {
   const raft::Message whole =
       message(raft::Heartbeat{3, {299}, raft::CommitNews{{70001}, milliseconds(120), kLater}});
   const auto read = decoded(encoded(whole));
   const auto& heartbeat = std::get<raft::Heartbeat>(read->body);
   CHECK(heartbeat.commit == raft::LogIndex{299});
-  REQUIRE(heartbeat.news);
-  CHECK(heartbeat.news->commit == raft::LogIndex{70001});
-  CHECK(heartbeat.news->age == milliseconds(120));
-  CHECK(heartbeat.news->heard == kLater);
-  const auto older = decoded(encoded(as_older(whole)));
-  CHECK(std::get<raft::Heartbeat>(older->body).commit == raft::LogIndex{299});
-  CHECK_FALSE(std::get<raft::Heartbeat>(older->body).news);
+  CHECK(heartbeat.news.commit == raft::LogIndex{70001});
+  CHECK(heartbeat.news.age == milliseconds(120));
+  CHECK(heartbeat.news.heard == kLater);
   const auto unknown = decoded(encoded(message(raft::Heartbeat{3, {299}, raft::CommitNews{}})));
-  REQUIRE(std::get<raft::Heartbeat>(unknown->body).news);
-  CHECK_FALSE(std::get<raft::Heartbeat>(unknown->body).news->heard);
+  CHECK_FALSE(std::get<raft::Heartbeat>(unknown->body).news.heard);
 }
 
 TEST_CASE("raft messages: any single byte may be another: an error, or another message, and nothing worse") {
@@ -358,8 +350,8 @@ TEST_CASE(
     "not") {
   RaftHello hello{kRaftProtocolVersion, {}, {}, replica_of(1), replica_of(2), Channel::kBulk, true,
                   "10.0.0.1:9501"};
-  hello.precision = kUsualPrecision;
-  hello.level = kFirstLevel;
+  hello.precision = 113;
+  hello.level = kOldestPeerLevel;
   hello.cluster.bytes[0] = 1;
   hello.shard.bytes[0] = 2;
   ByteBuffer out;
@@ -373,6 +365,8 @@ TEST_CASE(
   CHECK(again.to == hello.to);
   CHECK(again.channel == hello.channel);
   CHECK(again.address == hello.address);
+  CHECK(again.precision == 113);
+  CHECK(again.level == kOldestPeerLevel);
   for (std::size_t n = 0; n < body.size(); ++n) CHECK_FALSE(read_message(body.substr(0, n), again));
   CHECK(read_message(body + "xx", again));
   // Another version may go on otherwise: it is read as far as that, to be refused in words.
@@ -380,48 +374,6 @@ TEST_CASE(
   later[0] = 2;
   REQUIRE(read_message(later, again));
   CHECK(again.version == 2);
-}
-
-TEST_CASE("raft handshake: the usual precision is not said, since the first release knows no such field") {
-  const auto written = [](std::uint8_t precision) {
-    RaftHello hello;
-    hello.precision = precision;
-    hello.level = kFirstLevel;
-    ByteBuffer out;
-    write_message(out, hello);
-    return body_of(std::string(out.view()));
-  };
-  CHECK(written(113).size() == written(kUsualPrecision).size() + 1);
-  RaftHello again;
-  for (const std::uint8_t precision : {std::uint8_t{113}, kUsualPrecision}) {
-    REQUIRE(read_message(written(precision), again));
-    CHECK(again.precision == precision);
-  }
-}
-
-TEST_CASE("raft handshake: the first level is not said, and any other is read") {
-  const auto written = [](const auto& message) {
-    ByteBuffer out;
-    write_message(out, message);
-    return body_of(std::string(out.view()));
-  };
-  RaftHello hello;
-  hello.precision = kUsualPrecision;
-  hello.level = kFirstLevel;
-  RaftWelcome welcome{kRaftProtocolVersion, replica_of(1), kFirstLevel};
-  // Versions, ids, the channel, whether it is wanted, an empty address: as in releases that know no level.
-  CHECK(written(hello).size() == 1 + 4 * 16 + 3);
-  CHECK(written(welcome).size() == 1 + 16);
-  RaftHello hello_again;
-  RaftWelcome welcome_again;
-  for (const ReleaseLevel level : {kFirstLevel, ReleaseLevel{2}, ReleaseLevel{255}}) {
-    hello.level = welcome.level = level;
-    REQUIRE(read_message(written(hello), hello_again));
-    REQUIRE(read_message(written(welcome), welcome_again));
-    CHECK(hello_again.level == level);
-    CHECK(hello_again.precision == kUsualPrecision);
-    CHECK(welcome_again.level == level);
-  }
 }
 
 TEST_CASE("raft handshake: an address beyond its limit is refused") {
@@ -470,15 +422,15 @@ TEST_CASE("raft handshake: each id that differs is named with the one that was e
     refused_with("this host has", "same kind of processor");
   }
   SUBCASE("level") {
-    own.log_level = 13;
-    hello.level = 12;
+    own.log_level = kOwnLevel;
+    hello.level = kOldestPeerLevel;
     refused_with(hello.from.value.hex(), "upgrade that server");
-    hello.level = 13;
+    hello.level = kOwnLevel;
     CHECK(check_hello(own, hello).ok());
   }
-  SUBCASE("a version before the first release") {
+  SUBCASE("a release before 0.4.0") {
     hello.level = kOldestPeerLevel - 1;
-    refused_with(hello.from.value.hex(), "older than release 0.1.0");
+    refused_with(hello.from.value.hex(), "upgrade the cluster to 0.4.0 first");
     hello.level = kOldestPeerLevel;
     CHECK(check_hello(own, hello).ok());
   }

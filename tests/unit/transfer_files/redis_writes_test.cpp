@@ -16,7 +16,7 @@ std::string rewritten(std::string_view line) {
   const WriteKind kind = rewrite_redis_write(words, 1000, out);
   if (kind == WriteKind::kIgnored) return "ignored";
   if (kind == WriteKind::kUnknown) return "unknown";
-  std::string text = kind == WriteKind::kFieldDeadlines ? "fields:" : "";
+  std::string text;
   for (const std::string& word : out) text += (text.empty() ? "" : " ") + word;
   return out.empty() ? "same" : text;
 }
@@ -35,15 +35,14 @@ TEST_CASE("Redis's writes: newer forms become those of Ringhold") {
   CHECK(rewritten("SET k v IFNE ex KEEPTTL") == "SET k v KEEPTTL");
   CHECK(rewritten("MSETNX a 1 b 2") == "MSET a 1 b 2");
   CHECK(rewritten("DELEX k") == "DEL k");
-  CHECK(rewritten("HSETEX h KEEPTTL FIELDS 1 ex 2.5") == "fields: HSETEX h KEEPTTL FIELDS 1 ex 2.5");
+  CHECK(rewritten("HSETEX h KEEPTTL FIELDS 1 ex 2.5") == "HSETEX h KEEPTTL FIELDS 1 ex 2.5");
   CHECK(rewritten("HSETEX h FNX FIELDS 1 ex 2.5") == "HSET h ex 2.5");
-  CHECK(rewritten("HSETEX h FXX FIELDS 1 f v EX 5") == "fields: HSETEX h PXAT 6000 FIELDS 1 f v");
-  CHECK(rewritten("HSETEX h FNX FNX EX 1 EX 5 FIELDS 1 f v") == "fields: HSETEX h PXAT 6000 FIELDS 1 f v");
+  CHECK(rewritten("HSETEX h FXX FIELDS 1 f v EX 5") == "HSETEX h PXAT 6000 FIELDS 1 f v");
+  CHECK(rewritten("HSETEX h FNX FNX EX 1 EX 5 FIELDS 1 f v") == "HSETEX h PXAT 6000 FIELDS 1 f v");
   CHECK(rewritten("HSETEX h PXAT 9000000000000000 FIELDS 1 f v") ==
-        "fields: HSETEX h PXAT " + std::to_string(limits::kFieldDeadlineMax) + " FIELDS 1 f v");
-  CHECK(rewritten("HEXPIRE h 5 GT FIELDS 1 f") == "fields: HPEXPIREAT h 6000 GT FIELDS 1 f");
-  CHECK(rewritten("HPEXPIREAT h 99999999999999 FIELDS 1 f") ==
-        "fields: HPEXPIREAT h 70368744177663 FIELDS 1 f");
+        "HSETEX h PXAT " + std::to_string(limits::kFieldDeadlineMax) + " FIELDS 1 f v");
+  CHECK(rewritten("HEXPIRE h 5 GT FIELDS 1 f") == "HPEXPIREAT h 6000 GT FIELDS 1 f");
+  CHECK(rewritten("HPEXPIREAT h 99999999999999 FIELDS 1 f") == "HPEXPIREAT h 70368744177663 FIELDS 1 f");
   CHECK(rewritten("HGETDEL h FIELDS 2 a b") == "HDEL h a b");
   CHECK(rewritten("RESTORE-ASKING k 0 payload REPLACE") == "RESTORE k 0 payload REPLACE");
   CHECK(rewritten("XADD s KEEPREF MAXLEN = 2 LIMIT 5 IDMP p i 1-0 acked 1") ==

@@ -10,7 +10,7 @@ namespace ringhold::transfer {
 namespace {
 
 struct TranslatorFixture : Progress {
-  TranslatorFixture() { target.shards.push_back({.info = {.value_bytes_max = 20}}); }
+  TranslatorFixture() { target.shards.push_back({.info = {.level = kOwnLevel, .value_bytes_max = 20}}); }
   void begin(std::string_view /*stage*/) override {}
   void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) override {}
   void show(std::string_view /*state*/) override {}
@@ -72,8 +72,6 @@ TEST_CASE_FIXTURE(TranslatorFixture, "commands that cannot be followed stop the 
   CHECK(stops("EVAL x 0", "is a script"));
   CHECK(stops("XNACK s g", "does not have"));
   CHECK(stops("BF.ADD a 1", "--skip module"));
-  CHECK(stops("JSON.SET a $ 1", "upgrade all its servers"));
-  CHECK(stops("HPEXPIREAT h 5 FIELDS 1 f", "--skip field-deadlines"));
   CHECK(stops("SET a 123456789012345678901", "--skip too-large"));
   CHECK(stops("SELECT 20; SET a 1", "--database 20=5"));
   SlotSet slots;
@@ -96,17 +94,20 @@ TEST_CASE_FIXTURE(TranslatorFixture, "the keys of modules are left out, and no o
   CHECK(warnings.find("search indexes") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(TranslatorFixture, "the writes of Redis 8.8 reach a shard that knows them") {
-  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfRedis88;
+TEST_CASE_FIXTURE(TranslatorFixture, "the writes of Redis 8.8 are followed") {
   CHECK(translate("JSON.MSET a $ 1 b $.x 2; JSON.DEL a $") ==
         "0: JSON.SET a $ 1; 0: JSON.SET b $.x 2; 0: DEL a");
   CHECK(translate("XADD s MAXLEN ~ 5 LIMIT 9 IDMP p i 1-0 f v") ==
         "0: XADD s MAXLEN ~ 5 LIMIT 9 1-0 f v; 0: XIDMPRECORD s p i 1-0");
 }
 
+TEST_CASE_FIXTURE(TranslatorFixture, "a command above the level of its shard stops the import") {
+  target.shards.front().info.level = kFirstLevel;
+  CHECK(stops("JSON.SET a $ 1", "upgrade all its servers"));
+}
+
 TEST_CASE_FIXTURE(TranslatorFixture, "commands on a stale key are dropped until it is replaced") {
-  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfJson;
-  CHECK(translate("JSON.NUMPOWBY a $ 2; PERSIST a; COPY a b; JSON.TOGGLE b $.x; JSON.DEL c $[-1]").empty());
+  CHECK(translate("JSON.NUMPOWBY a $ 2; PERSIST a; COPY a b; JSON.TOGGLE b $.x").empty());
   CHECK(has_written);
   CHECK(translate("JSON.NUMPOWBY a $ 2; DEL a; INCR a") == "0: DEL a; 0: INCR a");
   CHECK(translate("JSON.NUMPOWBY a $ 2; FLUSHDB; INCR a") == "0: clear; 0: INCR a");
@@ -123,20 +124,19 @@ TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {
   CHECK(stops("SORT a BY w* STORE a2", "leaves out"));
 }
 
-TEST_CASE_FIXTURE(TranslatorFixture,
-                  "deadlines of fields reach a shard that knows them, and their expiry is no write") {
-  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfFieldDeadlines;
+TEST_CASE_FIXTURE(TranslatorFixture, "deadlines of fields are followed, and their expiry is no write") {
   CHECK(translate("HPEXPIREAT h 5 FIELDS 1 f") == "0: HPEXPIREAT h 5 FIELDS 1 f");
   CHECK(translate("HDEL h f") == "0: HDEL h f");
   CHECK(!has_written);
 }
 
 TEST_CASE_FIXTURE(TranslatorFixture, "a key that ceases to fit is left out until it is deleted") {
-  REQUIRE(selection.add_skipped("field-deadlines").ok());
-  CHECK(translate("HPEXPIREAT h 5 FIELDS 1 f; HSET h g 1; DEL h; HSET h g 2") ==
+  REQUIRE(selection.add_skipped("too-large").ok());
+  for (TargetShard& shard : target.shards) shard.info.value_bytes_max = 8;
+  CHECK(translate("HSET h f 123456789; HSET h g 1; DEL h; HSET h g 2") ==
         "0: DEL h; 0: DEL h; 0: HSET h g 2");
   CHECK(warnings.find("key 'h'") != std::string::npos);
-  CHECK(stops("HPEXPIREAT h 5 FIELDS 1 f; COPY h i", "leaves out"));
+  CHECK(stops("HSET h f 123456789; COPY h i", "leaves out"));
 }
 
 }  // namespace ringhold::transfer
