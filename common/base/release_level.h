@@ -63,29 +63,6 @@ namespace ringhold {
 using ReleaseLevel = std::uint8_t;
 
 inline constexpr ReleaseLevel kFirstLevel = 1;
-inline constexpr ReleaseLevel kLevelOfValueEdits = 7;
-inline constexpr ReleaseLevel kLevelOfArchives = 8;
-inline constexpr ReleaseLevel kLevelOfRevisions = 9;
-inline constexpr ReleaseLevel kLevelOfRuns = 9;
-inline constexpr ReleaseLevel kLevelOfUsers = 10;
-inline constexpr ReleaseLevel kLevelOfTenants = 10;
-inline constexpr ReleaseLevel kLevelOfKeptReads = 11;
-inline constexpr ReleaseLevel kLevelOfReplyBounds = 12;
-inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
-inline constexpr ReleaseLevel kLevelOfStaying = 12;
-inline constexpr ReleaseLevel kLevelOfEvents = 13;
-inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
-inline constexpr ReleaseLevel kLevelOfGroups = 15;
-inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
-inline constexpr ReleaseLevel kLevelOfLinkRenewal = 15;
-inline constexpr ReleaseLevel kLevelOfBalance = 15;
-inline constexpr ReleaseLevel kLevelOfLeaderZones = 15;
-inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
-// A cache accepts the stamp of a blocking command, and repeats its reply.
-inline constexpr ReleaseLevel kLevelOfKeptTakes = 16;
-inline constexpr ReleaseLevel kLevelOfCommonTime = 16;
-// A late command ends its client's series, whose later commands are sent back with it.
-inline constexpr ReleaseLevel kLevelOfSeries = 16;
 // A transaction or script that reaches a limit of Ringhold's own is rolled back.
 inline constexpr ReleaseLevel kLevelOfWholeResults = 17;
 // No copy of a command takes effect after the command has been answered.

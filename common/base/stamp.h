@@ -9,12 +9,12 @@ namespace ringhold {
 
 // A command over several shards has a part for each. A shard that knows which stamps belong to one command
 // executes it once for each slot, however the slots are divided among the parts
-// (dataserver/replica/shared_stamps.h). From kLevelOfSharedStamps on; the values stand in logs and messages.
+// (dataserver/replica/shared_stamps.h). The values stand in logs and messages.
 enum class StampSharing : std::uint8_t {
   kNone = 0,
   kSame = 1,      // all parts bear this stamp, which the client has given
   kNumbered = 2,  // the parts have the sequence numbers from acknowledged_below on
-  // The commands of a chain (cluster/upstream/README.md#chains), from kLevelOfKeptReads on. The leader alone
+  // The commands of a chain (cluster/upstream/README.md#chains). The leader alone
   // acts on these two values, so they never enter a log.
   kChainHead = 3,  // a read whose reply is kept if it is small
   kChained = 4,    // executed only if the shard has kept the reply of the sequence number before it

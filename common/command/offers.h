@@ -24,8 +24,7 @@ enum class OfferMode : char {
   // A repeated OFFER, because a pop found nothing, or because the proxy is about to pop from a later key.
   kAgain = 'a',
   kLook = 'l',  // An OFFER for a command that does not block. Its first answer is final.
-  // One OFFER for several keys of a shard, which reports the first key that has an element. It needs
-  // kLevelOfShardOffers.
+  // One OFFER for several keys of a shard, which reports the first key that has an element.
   kShard = 's',
 };
 // The index of the argument `shown` in an OFFER.

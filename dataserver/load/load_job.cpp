@@ -15,12 +15,12 @@ namespace {
 
 constexpr std::uint8_t kListOfJobs = 2;
 
-// The databases of tenants come last, because earlier releases do not send them.
+// The databases of tenants come last.
 template <typename Status, typename Visit>
 void for_each_database_total(Status& status, const Visit& visit) {
   for (const DatabaseSet part : {DatabaseSet::shared(), DatabaseSet::for_tenants()}) {
     for (auto* figures : {&status.keys, &status.bytes})
-      part.for_each([&](Database one) { visit((*figures)[one.number], one.is_for_tenants()); });
+      part.for_each([&](Database one) { visit((*figures)[one.number]); });
   }
 }
 
@@ -179,11 +179,9 @@ std::string encode_load_status(const LoadStatus& status) {
   WireWriter out(bytes);
   const LoadJob* foremost = job_for_old_loaders(status.jobs);
   write_jobs(out, foremost != nullptr ? LoadJobs{*foremost} : LoadJobs(), LeftOutUsers::kNone);
-  for_each_database_total(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
-  if (status.takes_several_jobs) {
-    write_jobs(out, status.jobs, status.left_out_users);
-    for (const LoadJob& job : status.jobs) job.existing.write(out);
-  }
+  for_each_database_total(status, [&out](std::uint64_t figure) { out.varint(figure); });
+  write_jobs(out, status.jobs, status.left_out_users);
+  for (const LoadJob& job : status.jobs) job.existing.write(out);
   return std::string(bytes.view());
 }
 
@@ -191,11 +189,9 @@ std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
   WireReader in(bytes);
   LoadStatus status;
   if (!read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
-  for_each_database_total(status, [&in](std::uint64_t& figure, bool is_optional) {
-    figure = is_optional && in.left() == 0 ? 0 : in.varint();
-  });
-  status.takes_several_jobs = in.left() > 0;
-  if (status.takes_several_jobs && !read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
+  for_each_database_total(status, [&in](std::uint64_t& figure) { figure = in.varint(); });
+  // A leader of release 0.4.0 with an old log leaves this list out.
+  if (in.left() > 0 && !read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
   for (LoadJob& job : status.jobs) {
     if (in.left() > 0 && !job.existing.read(in)) return std::nullopt;
   }

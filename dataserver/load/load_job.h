@@ -162,8 +162,6 @@ std::optional<LoadBegin> decode_load_begin(std::string_view bytes);
 // The reply to LOAD STATUS.
 struct LoadStatus {
   LoadJobs jobs;
-  // True if the shard's log has reached kLevelOfSeveralJobs.
-  bool takes_several_jobs = false;
   // Says whether a restore has left out the users of its backup.
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
   // The number of keys in each database, indexed by database.

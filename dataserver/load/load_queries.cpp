@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/old_levels.h"
 #include "common/base/text.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/backup/value_items.h"
@@ -22,9 +21,7 @@ namespace {
 constexpr std::size_t kScannedKeys = 1000;
 
 void answer_status(CommandContext& context, const LoadJobs& jobs, LeftOutUsers left_out) {
-  LoadStatus status{.jobs = jobs,
-                    .takes_several_jobs = context.store.level() >= kLevelOfSeveralJobs,
-                    .left_out_users = left_out};
+  LoadStatus status{.jobs = jobs, .left_out_users = left_out};
   DatabaseSet::all().for_each([&](Database database) {
     const DatabaseFigures figures = context.store.figures(database);
     status.keys[database.number] = figures.keys;

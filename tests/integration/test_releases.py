@@ -39,6 +39,13 @@ def the_next_takes_at_most_one_level():
     assert own_level() - RELEASES[-1].level in (0, 1)
 
 
+@case()
+def levels_that_every_peer_has_are_named_only_for_old_data():
+    levels = levels_in((ROOT / LEVELS).read_text())
+    misplaced = [name for name, level in levels.items() if name.startswith("kLevelOf") and level <= levels["kOldestPeerLevel"]]
+    assert not misplaced, f"delete the checks that use these, and move the rest to {OLD_LEVELS}"
+
+
 @case(slow=True)
 def commits_and_tags_are_as_listed():
     for version, level, commit in RELEASES:

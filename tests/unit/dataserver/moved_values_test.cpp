@@ -1,6 +1,7 @@
 // What commands make of values whose slot has moved.
 #include <limits>
 
+#include "common/base/old_levels.h"
 #include "tests/unit/dataserver/hand_over_fixture.h"
 
 namespace ringhold {

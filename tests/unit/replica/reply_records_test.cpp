@@ -143,7 +143,7 @@ struct FullRecords {
 
 TEST_CASE_FIXTURE(FullRecords, "reply records: other kinds of sessions do not take the room of proxies") {
   for (const SessionKind kind : {SessionKind::kClient, SessionKind::kWakeup}) {
-    for (const ReleaseLevel level : {kLevelOfTenants, kLevelOfSessionKinds}) {
+    for (const ReleaseLevel level : {ReleaseLevel{kLevelOfSessionKinds - 1}, kLevelOfSessionKinds}) {
       records.clear();
       fill(level, kind);
       ReplyRecords restored(memory_limits);
