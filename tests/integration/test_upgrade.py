@@ -1,4 +1,4 @@
-"""From each release, and from some commits between them, to these programs, server after server, while clients read and write."""
+"""From release 0.4.0 to these programs, server after server, while clients read and write; and what happens with older releases."""
 
 import functools
 import os
@@ -7,21 +7,19 @@ import subprocess
 import threading
 from pathlib import Path
 
-from harness import http, workspace
+from harness import workspace
 from harness.case import case, note
 from harness.cluster import keys_of, proxy
 from harness.keyspace import ask, contents, expect_same, fill, pipelined, select
 from harness.releases import RELEASES, git, own_level, require_commit
 from harness.replicas import Counting, ReplicatedCluster
 from harness.spread_bank import SpreadBank
-from harness.wait import eventually, holds_for
+from harness.transfer import expect_words, refused
+from harness.wait import eventually
 
-# Commits that are no releases, but lack what a case is about. Their levels are 1, 11 and 13.
-BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
-BEFORE_LOCKS = "fd938d10235779e9ea8396388eab64e5c201307a"
-BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
-# The release 0.2.0, which has no groups of transactions.
-BEFORE_GROUPS = next(release.commit for release in RELEASES if release.level == 14)
+BY_VERSION = {release.version: release for release in RELEASES}
+# The releases from which a running cluster can be upgraded.
+ROLLING = {version: release for version, release in BY_VERSION.items() if release.level >= BY_VERSION["0.4.0"].level}
 QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
@@ -65,7 +63,7 @@ def shard_levels(cluster):
     return {shard["release_level"] for shard in cluster.status()["shards"]}
 
 
-@case(timeout=2400, full_only=True, variants={release.version: release for release in RELEASES})
+@case(timeout=2400, full_only=True, variants=ROLLING)
 def from_the_release(release):
     """As docs/operations.md says: the data servers one at a time, then the proxy. No client notices, and all outlasts a crash."""
     made = ReplicatedCluster(3, 2)
@@ -100,34 +98,21 @@ def from_the_release(release):
 
 
 @case(timeout=2400, full_only=True)
-def an_older_proxy_does_not_spread_leaders_out_of_their_zone():
-    made = ReplicatedCluster(3, 2, flags=["--leader-zones", "z1"])
-    for name, server in made.servers.items():
-        server.command += ["--zone", f"z{name[1:]}"]
-    with with_programs(made, previous_programs(BEFORE_JSON), [made.proxy]) as cluster:
-        def leaders():
-            return {cluster.leader(shard).name for shard in "ab"}
-
-        for name in leaders() - {"a1", "b1"}:
-            with cluster[name].connect("admin") as admin:
-                assert admin.command("MEMBER", "TRANSFER", cluster.address(f"{name[0]}1")) == "OK"
-        eventually(lambda: leaders() == {"a1", "b1"}, "the first zone leads")
-        cluster.proxy.wait_log("to hand its leadership", cluster.proxy.log_size(), 60)
-        holds_for(lambda: leaders() == {"a1", "b1"}, "the leaders stay", 2, 0.2)
-        assert cluster.proxy.ringhold("cluster", "drain", "z1", who="admin").returncode == 0 and not leaders() & {"a1", "b1"}
-
-
-@case(timeout=2400, full_only=True)
-def a_version_before_the_first_release_is_refused_but_its_data_opens():
+def an_older_release_is_refused_but_its_data_opens():
     made = ReplicatedCluster()
     nodes = [*made.servers.values(), made.proxy]
-    with with_programs(made, previous_programs(BEFORE_MOVES), nodes) as cluster:
+    with with_programs(made, previous_programs(BY_VERSION["0.3.0"].commit), nodes) as cluster:
         pairs = cluster.fill(5000)
         follower = cluster.followers()[0]
         follower.stop()
         with_programs(cluster, workspace.BIN, [follower])
         follower.start(wait=False)
-        follower.wait_log("replica .* older than release 0.1.0")
+        follower.wait_log("replica .* upgrade the cluster to 0.4.0 first, or stop the whole cluster")
+        new_proxy = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("new")), name="new", folder=cluster.folder)
+        new_proxy.start(wait=False)
+        new_proxy.wait_log("upgrade the cluster to 0.4.0 first")
+        new_proxy.kill()
+        expect_words(refused(cluster.proxy, "backup", workspace.new_folder("archive"))["error"], "has not run release 0.4.0")
         cluster.proxy.stop()
         for server in cluster.servers.values():
             server.kill()
@@ -140,9 +125,37 @@ def a_version_before_the_first_release_is_refused_but_its_data_opens():
 
 
 @case(timeout=2400, full_only=True)
-def transactions_go_on_while_shards_learn_groups():
-    """Old and new homes meet old and new shards, then an old proxy meets groups, and at last all replay their logs of both levels."""
-    old = previous_programs(BEFORE_GROUPS)
+def a_shard_with_an_old_log_is_waited_for():
+    """The leader of b runs 0.4.0, but cannot raise its log, because b3 has been down since 0.3.0."""
+    made = ReplicatedCluster(3, 2)
+    nodes = [*made.servers.values(), made.proxy]
+    with with_programs(made, previous_programs(BY_VERSION["0.3.0"].commit), nodes) as cluster:
+        a, b = (keys_of([owner[0] for owner in cluster.owners()], shard, 1)[0] for shard in "ab")
+        assert ask(cluster.proxy, "MSET", a, "old", b, "old") == "OK"
+        for node in reversed(nodes):
+            node.stop()
+        with_programs(cluster, workspace.BIN, nodes)
+        with_programs(cluster, previous_programs(BY_VERSION["0.4.0"].commit), [cluster[name] for name in ("b1", "b2", "b3")])
+        for node in nodes:
+            if node is not cluster["b3"]:
+                node.start()
+        eventually(lambda: shard_levels(cluster) == {15, own_level()} and ask(cluster.proxy, "GET", b) == b"old", "both shards serve", 30, 0.1)
+
+        expect_words(str(ask(cluster.proxy, "MSET", a, "new", b, "new")), "CLUSTERDOWN", "shard 'b' has a replica that has not run release 0.4.0")
+        assert [ask(cluster.proxy, "GET", key) for key in (a, b)] == [b"old", b"old"]
+        expect_words(refused(cluster.proxy, "backup", workspace.new_folder("archive"))["error"], "shard 'b'", "has not run release 0.4.0")
+        cluster.write(cluster.entries(*cluster.listed, b=7))
+        cluster.leader("a").wait_log("the other shard has a replica that has not run release 0.4.0")
+
+        cluster["b3"].start()
+        cluster.wait_slots({"a": 2048, "b": 14336}, 60)
+        assert ask(cluster.proxy, "MSET", a, "new", b, "new") == "OK"
+
+
+@case(timeout=2400, full_only=True, variants=ROLLING)
+def transactions_go_on_during_an_upgrade(release):
+    """Old and new homes meet old and new shards, and at last all replay their logs of both levels."""
+    old = previous_programs(release.commit)
     patient = ("--deadline", "8s")
     made = ReplicatedCluster(3, 2, *patient, flags=patient)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
@@ -163,24 +176,6 @@ def transactions_go_on_while_shards_learn_groups():
             node.start()
         cluster.wait_whole()
         assert cluster.proxy.redis().pipeline().mget(bank.accounts).execute() == [balances]
-
-
-@case(timeout=2400, full_only=True)
-def a_wait_on_many_keys_goes_on_at_an_older_leader():
-    old = previous_programs(BEFORE_GROUPS)
-    made = ReplicatedCluster(3, 2)
-    with with_programs(made, old, made.servers.values()) as cluster, cluster.proxy.connect() as waiter, cluster.proxy.connect() as client:
-        keys = keys_of([owner[0] for owner in cluster.owners()], "b", 3)
-        newer = cluster["b1"]
-        replace(cluster, newer)
-        transfer = ("MEMBER", "TRANSFER", "b", cluster.address("b1"))
-        eventually(lambda: cluster.proxy.ringhold(*transfer, who="admin") and cluster.leader("b") is newer, "b1 leads", 30, 0.2)
-        assert client.command("BLPOP", *keys, 0.1) is None
-        waiter.send_command("BLPOP", *keys, 0)
-        assert client.command("BLPOP", *keys, 0.1) is None
-        newer.stop()
-        assert client.command("RPUSH", keys[2], "job") == 1
-        assert waiter.reply() == [keys[2].encode(), b"job"]
 
 
 class MixedPipelines(threading.Thread):
@@ -221,10 +216,10 @@ class MixedPipelines(threading.Thread):
             self.problem = f"{self.prefix}, database {self.database}: {error!r}"
 
 
-@case(timeout=2400, full_only=True, variants={"before_locks": BEFORE_LOCKS, "before_groups": BEFORE_GROUPS, "last_release": RELEASES[-1].commit})
-def mixed_pipelines_through_an_old_and_a_new_proxy(commit):
+@case(timeout=2400, full_only=True, variants=ROLLING)
+def mixed_pipelines_through_an_old_and_a_new_proxy(release):
     """No client notices, while slots move between shards at every pair of levels."""
-    old = previous_programs(commit)
+    old = previous_programs(release.commit)
     made = ReplicatedCluster(3, 2)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
         new_proxy = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("new")), name="new", folder=cluster.folder).start()
@@ -269,48 +264,3 @@ def mixed_pipelines_through_an_old_and_a_new_proxy(commit):
         assert not any(client.problem for client in clients), [client.problem for client in clients]
         note(f"{100 * sum(client.rounds for client in clients)} commands")
         new_proxy.stop()
-
-
-@case(timeout=2400, full_only=True)
-def documents_stay_away_from_a_shard_that_lacks_them():
-    old = previous_programs(BEFORE_JSON)
-    made = ReplicatedCluster(1, 2)
-    with with_programs(made, old, [made["b1"]]) as cluster, cluster.proxy.connect() as client:
-        a, b = (keys_of(cluster.owners(), name, 1)[0] for name in ("a1", "b1"))
-        pipelined(client, [("JSON.SET", a, "$", "[1]"), ("SET", b, "kept")])
-        script = "redis.call('RESTORE', KEYS[2], 0, redis.call('DUMP', KEYS[1]), 'REPLACE')"
-        for words in (("RENAME", a, b), ("COPY", a, b, "REPLACE"), ("EVAL", script, 2, a, b)):
-            assert "upgrade" in str(client.command(*words)), words
-        assert "malformed" in str([client.command(*words) for words in (("MULTI",), ("DEL", b), ("INCREX", b), ("EXEC",))][-1])
-        older = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("old")), name="old", folder=cluster.folder)
-        with_programs(cluster, old, [older])
-        older.start()
-        assert eventually(lambda: ask(older, "GET", b) == b"kept", "the old proxy serves") and http.once(older, "GET", f"/key/{a}").body == b"[1]"
-        older.stop()
-        cluster["b1"].kill()
-        with_programs(cluster, workspace.BIN, [cluster["b1"]])
-        cluster["b1"].start()
-        assert eventually(lambda: client.command("GET", b) == b"kept", "the log has been replayed")
-        eventually(lambda: client.command("RENAME", a, b) == "OK", "the shard takes documents")
-        assert client.command("JSON.GET", b) == b"[1]"
-
-
-@case(timeout=2400, full_only=True)
-def one_redis_is_placed_once_all_proxies_can_read_that():
-    previous = previous_programs(next(release.commit for release in RELEASES if release.version == "0.2.0"))
-    with ReplicatedCluster(1, 2) as cluster:
-        folder = workspace.new_folder("old-proxy")
-        old = proxy(Path(shutil.copy(cluster.servers_file, folder)), folder=folder, certs=cluster.certs)
-        with_programs(cluster, previous, [old])
-        old.start()
-        eventually(lambda: ask(old, "SET", "key", "value") == "OK", "the old proxy serves")
-        servers = cluster.entries("a1", "b1")
-        servers[1]["databases"] = ["one-redis"]
-        cluster.write(servers)
-        eventually(lambda: "cannot place" in str(cluster.status()["pending"]), "the edit waits for the old proxy", 30, 0.1)
-        assert ask(old, "GET", "key") == b"value"
-        old.stop()
-        eventually(lambda: b"one-redis" in ask(cluster.proxy, "CLUSTER", "SHOW"), "the edit is applied", 30, 0.1)
-        old.start(wait=False)
-        old.wait_log("release cannot read: upgrade it")
-        old.kill()
