@@ -7,14 +7,16 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/resp/memory_errors.h"
+#include "common/session/subscriber.h"
 
 namespace ringhold {
 
 namespace {
 
-// Returns true if the command certainly changes no data. `row` is the command as the client sent it. A script
-// or a transaction is assumed to have written.
+// Returns true if the command certainly changes no data and no subscription. `row` is the command as the client
+// sent it. A script or a transaction is assumed to have written.
 bool changes_nothing(const CommandRow& row) {
+  if (changes_subscriptions(row)) return false;
   return row.has(kReadOnly) || (!row.is_for_shards() && row.id != CommandId::kExec && !is_script(row));
 }
 

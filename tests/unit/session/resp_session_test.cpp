@@ -32,7 +32,9 @@ class FakeStream final : public Stream {
   void resume_reading() override { paused = false; }
   void close() override { closed = true; }
   void abort() override { aborted = true; }
+  bool reserve(std::size_t /*bytes*/) override { return has_memory; }
 
+  bool has_memory = true;
   int flushes = 0;
   bool paused = false;
   bool closed = false;
@@ -781,6 +783,15 @@ TEST_CASE_FIXTURE(TransactionFixture,
   }
   const std::string last = "$6\r\n200000\r\n>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$5\r\nearly\r\n";
   CHECK(taken.substr(taken.size() - last.size()) == last);
+}
+
+TEST_CASE_FIXTURE(TransactionFixture,
+                  "regression: a subscription that has begun is not reported as refused") {
+  const std::string name(limits::kSendAtOnceBytesMin, 'c');
+  CHECK(answer(fmt::format("*2\r\n$9\r\nSUBSCRIBE\r\n${}\r\n{}\r\n", name.size(), name)).empty());
+  stream->has_memory = false;
+  session->shards.subscriber->on_subscription_changed(session->shards.subscription, {});
+  CHECK(stream->output().view().starts_with("*3\r\n$9\r\nsubscribe\r\n"));
 }
 
 TEST_CASE_FIXTURE(TransactionFixture, "clients do not know what a transaction becomes") {
