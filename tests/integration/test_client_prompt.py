@@ -21,7 +21,7 @@ def key_names():
         cluster.fill(300)
         client.mset({name: number for number, name in enumerate(names)} | {"axb": "x", "a1": "x"})
         for number, typed in enumerate(names.values()):
-            assert prompt.enter(f"{typed}\t") == [f'"{number}"'], (typed, prompt.screen.lines())
+            assert prompt.enter(f"{typed}\t") == [f'"{number}"'], (typed, prompt.screen.text())
         assert b"\x1b[2J" not in prompt.raw
         prompt.type("get k\t\t")
         prompt.shows("More keys begin like this")
@@ -49,7 +49,7 @@ def key_names_among_a_million():
         for tabs in range(1, 50):
             prompt.type("\t")
             prompt.until(lambda lines, tabs=tabs: lines[-1].endswith("get needle") or prompt.raw.count(NOT_DONE.encode()) == tabs, "Tab does nothing")
-            if prompt.screen.lines()[-1].endswith("get needle"):
+            if prompt.screen.text()[-1].endswith("get needle"):
                 break
         assert prompt.enter("") == ['"found"']
 
@@ -103,7 +103,7 @@ def subcommands():
         assert prompt.enter("ringhold tenant list")[0].startswith("tenant shop ")
         prompt.enter("set k v")
         prompt.enter("backup ~/archive")
-        assert any((workspace.folder() / "archive").iterdir()), prompt.screen.lines()
+        assert any((workspace.folder() / "archive").iterdir()), prompt.screen.text()
         prompt.enter("select 1")
         prompt.type("restore ~/archive --replace\r")
         prompt.ends_with("SELECT does not limit restore to database 1; only its own options do.", "Go on? (yes/no)")

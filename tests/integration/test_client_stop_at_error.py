@@ -47,7 +47,7 @@ def a_paste_at_the_prompt():
     with standalone() as server, Prompt(server, "-e") as prompt:
         prompt.enter("SET precious text")
         for failing in ("SELECT 16", "connect nowhere", "cluster apply missing.json", "MULTI\nINCR precious\nEXEC"):
-            prompt.screen.clear()
+            prompt.screen.reset()
             prompt.paste(f"{failing}\nDEL precious\n")
             prompt.until(lambda lines: "The rest of the input was not run." in lines and lines[-1].endswith(">"), f"the paste goes on after {failing!r}")
             assert prompt.enter("DBSIZE") == ["(integer) 1"]

@@ -115,7 +115,7 @@ def a_value_in_a_paste_is_no_command(way):
     many = "INCR ran\n" * 5000  # more than the terminal holds
     with served() as (server, _), Prompt(server) as prompt:
         for text in (*SPREAD_VALUES, f'SET text "one\n{many}"\n', f"FLUSHDB\n{many}"):
-            prompt.screen.clear()
+            prompt.screen.reset()
             getattr(prompt, way)(text)
             prompt.until(lambda lines: "The rest of the input was not run." in lines and lines[-1].endswith(">"), "the paste is not dropped")
             assert prompt.enter("DBSIZE") == ["(integer) 0"]

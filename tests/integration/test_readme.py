@@ -42,7 +42,7 @@ def use_the_prompt(reader):
                 terminal.ends_with(*shown[:number], prompt)
                 terminal.type(line.removeprefix(prompt) + "\r")
         assert terminal.wait() == 0
-        assert terminal.screen.lines() == shown, terminal.screen.lines()
+        assert terminal.screen.text() == shown, terminal.screen.text()
 
 
 def open_the_dashboard_and_run_a_program(reader):

@@ -159,7 +159,7 @@ def completion():
             terminal.type(typed)
 
             def is_shown(lines):
-                return lines[-1].startswith((at + line).rstrip()) and terminal.screen.column >= len(at + line)
+                return lines[-1].startswith((at + line).rstrip()) and terminal.screen.cursor.x >= len(at + line)
 
             terminal.until(is_shown, f"{typed!r} does not give {line!r}")
             terminal.type("\x03")  # Ctrl-C drops the line
@@ -202,7 +202,7 @@ def hints():
                 return lines[row][at:].startswith(line.rstrip()) and terminal.screen.dim_text(row).strip() == hint
 
             terminal.until(is_shown, f"behind {line!r} there is no {hint!r}")
-            terminal.until(lambda lines: is_shown(lines) and terminal.screen.column == at + len(line), "the cursor does not stand behind what was typed")
+            terminal.until(lambda lines: is_shown(lines) and terminal.screen.cursor.x == at + len(line), "the cursor does not stand behind what was typed")
 
         terminal.ends_with(prompt(server))
         hinted("get", "get", "key")
@@ -224,7 +224,7 @@ def hints():
         terminal.until(lambda lines: lines[-1].endswith("> get"), "a hint behind a cursor within the line")
         terminal.type("\r")
         terminal.shows("wrong number of arguments")
-        assert any(line.endswith("> get") for line in terminal.screen.lines()), terminal.screen.lines()
+        assert any(line.endswith("> get") for line in terminal.screen.text()), terminal.screen.text()
 
 
 @case()
@@ -340,13 +340,13 @@ def unicode_text():
         at = len(prompt(server)) + 1
         terminal.ends_with(prompt(server))
         terminal.type("SET 世界 e\u0301te\u0301")
-        terminal.until(lambda lines: "SET 世界 e\u0301te\u0301" in lines[-1], "not shown as typed")
-        terminal.until(lambda _: terminal.screen.column == at + len("SET ") + 4 + 1 + 3, "the cursor does not stand behind the text")
+        terminal.until(lambda lines: "SET 世界 \u00e9t\u00e9" in lines[-1], "not shown as typed")
+        terminal.until(lambda _: terminal.screen.cursor.x == at + len("SET ") + 4 + 1 + 3, "the cursor does not stand behind the text")
         terminal.type("\x1b[D")
-        terminal.until(lambda _: terminal.screen.column == at + 4 + 4 + 1 + 2, "an accent is a place for the cursor")
+        terminal.until(lambda _: terminal.screen.cursor.x == at + 4 + 4 + 1 + 2, "an accent is a place for the cursor")
         terminal.type("\x05\x7fa\x01\x1b[C\x1b[C\x1b[C\x1b[C\x1b[C\x1b[3~\r")
-        terminal.ends_with(prompt(server) + " SET 世 e\u0301ta", "OK", prompt(server))
-        run_line(terminal, server, "GET 世", '"e\u0301ta"')
+        terminal.ends_with(prompt(server) + " SET 世 \u00e9ta", "OK", prompt(server))
+        run_line(terminal, server, "GET 世", '"\u00e9ta"')
         with server.redis() as redis:
             assert redis.get("世") == "e\u0301ta"
             redis.set("odd", b"\xff\xe4\xb8\x1b[31m\xc2\x9b \xe2\x80\xae")
@@ -579,7 +579,7 @@ def latency():
             terminal.until(lambda lines: re.search(r"min \d.*p99 .* ms  \(\d{2,} PINGs\)", "\n".join(lines)), "no figures")
             terminal.type("\x03")
             assert terminal.wait() == 0
-            assert len(terminal.screen.lines()) == 1, "the last line is not the only one"
+            assert len(terminal.screen.text()) == 1, "the last line is not the only one"
         document = json.loads(server.ringhold("--json", "--latency", "--count", "50", "-i", "1ms").stdout)
         assert document["count"] == 50, document
         assert 0 < document["min_ms"] <= document["p50_ms"] <= document["p99_ms"] <= document["max_ms"], document

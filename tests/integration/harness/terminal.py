@@ -10,118 +10,56 @@ import signal
 import struct
 import termios
 import time
-import unicodedata
+
+import pyte
+from wcwidth import wcwidth
 
 from harness import workspace
 from harness.case import expect_limit
 
-_SEQUENCE = re.compile(r"\x1b(?:\[([?0-9;]*)([@-~])|[=>78])")
+ALTERNATE_SCREEN = 1049
+GREY = pyte.graphics.FG_AIXTERM[90]
 
 
-class Screen:
-    """What a terminal shows of the bytes that it was sent: as much of one as these tests need."""
+class Screen(pyte.Screen):
+    """What a terminal shows of the bytes that it was sent. pyte joins a letter and its accent into one character."""
 
     def __init__(self, columns, rows):
-        self.columns, self.rows = columns, rows
+        super().__init__(columns, rows)
+        self.feed = pyte.ByteStream(self).feed
         self.main = None  # the main screen, while the alternate one is shown
-        self.clear()
 
-    def clear(self):
-        self.cells = [[""] * self.columns for _ in range(self.rows)]
-        self.dim = [[False] * self.columns for _ in range(self.rows)]
-        self.row = self.column = 0
-        self.wraps = self.is_dim = False
+    def draw(self, text):
+        """pyte would cut a wide character at the edge, and drop all text after a character that it cannot show."""
+        for character in text:
+            if self.cursor.x == self.columns - 1 and wcwidth(character) == 2:
+                self.cursor.x += 1
+            super().draw(character)
 
-    def feed(self, text):
-        """Returns what was not understood yet: the beginning of a sequence."""
-        at = 0
-        while at < len(text):
-            if text[at] == "\x1b":
-                found = _SEQUENCE.match(text, at)
-                if not found:
-                    return text[at:]
-                self.obey(found.group(1), found.group(2))
-                at = found.end()
-            else:
-                self.put(text[at])
-                at += 1
-        return ""
+    def set_mode(self, *modes, private=False):
+        super().set_mode(*modes, private=private)
+        if private and ALTERNATE_SCREEN in modes:
+            self.main = (dict(self.buffer), self.cursor.x, self.cursor.y)
+            self.buffer.clear()
 
-    def put(self, character):
-        if character == "\r":
-            self.column, self.wraps = 0, False
-        elif character == "\n":
-            self.wraps = False
-            if self.row + 1 < self.rows:
-                self.row += 1
-            else:
-                self.cells = [*self.cells[1:], [""] * self.columns]
-                self.dim = [*self.dim[1:], [False] * self.columns]
-        elif character == "\a":
-            pass
-        elif unicodedata.combining(character):
-            self.cells[self.row][max(0, self.column - (0 if self.wraps else 1))] += character
-        else:
-            self.place(character, 2 if unicodedata.east_asian_width(character) in "WF" else 1)
-
-    def place(self, character, width):
-        if self.wraps or self.column + width > self.columns:
-            self.put("\r")
-            self.put("\n")
-        self.cells[self.row][self.column] = character
-        self.dim[self.row][self.column] = self.is_dim
-        if width == 2:
-            self.cells[self.row][self.column + 1] = None
-        self.wraps = self.column + width >= self.columns
-        self.column = min(self.column + width, self.columns - 1)
-
-    def obey(self, parameters, letter):
-        if letter is None:
-            return
-        if parameters.startswith("?"):
-            self.set_mode(parameters[1:], letter == "h")
-            return
-        numbers = [int(number or 0) for number in parameters.split(";")]
-        count = max(1, numbers[0])
-        self.wraps = False
-        if letter == "A":
-            self.row = max(0, self.row - count)
-        elif letter == "C":
-            self.column = min(self.columns - 1, self.column + count)
-        elif letter == "H":
-            self.row, self.column = max(1, numbers[0]) - 1, (numbers[1] if len(numbers) > 1 else 1) - 1
-        elif letter == "K":
-            self.cells[self.row][self.column :] = [""] * (self.columns - self.column)
-        elif letter == "J":
-            first = 0 if numbers[0] == 2 else self.row + 1
-            if numbers[0] != 2:
-                self.cells[self.row][self.column :] = [""] * (self.columns - self.column)
-            for row in range(first, self.rows):
-                self.cells[row] = [""] * self.columns
-        elif letter == "m":
-            self.is_dim = numbers[0] in (2, 90)
-
-    def set_mode(self, mode, on):
-        if mode != "1049":
-            return
-        if on:
-            self.main = (self.cells, self.row, self.column)
-            self.cells = [[""] * self.columns for _ in range(self.rows)]
-        elif self.main:
-            self.cells, self.row, self.column = self.main
+    def reset_mode(self, *modes, private=False):
+        super().reset_mode(*modes, private=private)
+        if private and ALTERNATE_SCREEN in modes and self.main:
+            rows, self.cursor.x, self.cursor.y = self.main
+            self.buffer.clear()
+            self.buffer.update(rows)
             self.main = None
 
-    def lines(self):
-        """Without blanks at their ends, and without the empty ones at the end."""
-        lines = ["".join(cell or " " for cell in row if cell is not None).rstrip() for row in self.cells]
-        while lines and not lines[-1]:
-            lines.pop()
-        return lines
+    def cells(self, row):
+        return [self.buffer[row][column] for column in range(max(self.buffer[row], default=-1) + 1)]
+
+    def text(self):
+        """The lines, without blanks at their ends, and without the empty ones at the end."""
+        return "\n".join("".join(cell.data for cell in self.cells(row)).rstrip() for row in range(self.lines)).rstrip().splitlines()
 
     def dim_text(self, row):
         """What is grey in a row."""
-        cells = zip(self.cells[row], self.dim[row], strict=True)
-        return "".join(cell or " " for cell, dim in cells if dim and cell is not None).rstrip()
+        return "".join(cell.data for cell in self.cells(row) if cell.fg == GREY).rstrip()
 
 
 class Terminal:
@@ -130,7 +68,6 @@ class Terminal:
     def __init__(self, command, columns=100, rows=30, env=None, stdin=None, stdout=None):
         self.screen = Screen(columns, rows)
         self.raw = b""  # all that it has written
-        self.unread = ""
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
             environment = {"HOME": str(workspace.folder()), "PATH": os.environ.get("PATH", ""), "TERM": "xterm-256color"}
@@ -141,7 +78,6 @@ class Terminal:
                     os.dup2(file.fileno(), number)
             signal.signal(signal.SIGINT, signal.SIG_DFL)
             os.execvpe(str(command[0]), [str(word) for word in command], {**environment, **(env or {})})
-        self.broken = b""  # the beginning of a character
         os.set_blocking(self.fd, False)
         self.status = None
 
@@ -183,7 +119,7 @@ class Terminal:
             if not data:
                 return False
             self.raw += data
-            self.unread = self.screen.feed(self.unread + self.decode(data))
+            self.screen.feed(data)
             timeout = 0
         return True
 
@@ -196,26 +132,14 @@ class Terminal:
             if select.select([self.fd], [], [], 0.05)[0]:
                 data = os.read(self.fd, 1024)
                 self.raw += data
-                self.unread = self.screen.feed(self.unread + self.decode(data))
-
-    def decode(self, data):
-        self.broken += data
-        for cut in range(4):
-            try:
-                text = self.broken[: len(self.broken) - cut].decode()
-            except UnicodeDecodeError:
-                continue
-            self.broken = self.broken[len(self.broken) - cut :]
-            return text
-        text, self.broken = self.broken.decode(errors="replace"), b""
-        return text
+                self.screen.feed(data)
 
     def until(self, condition, what, timeout=10):
         """Waits until `condition`, given the lines of the screen, is true."""
         limit = time.monotonic() + timeout
         alive = True
-        while not condition(self.screen.lines()):
-            shown = "\n".join(self.screen.lines())
+        while not condition(self.screen.text()):
+            shown = "\n".join(self.screen.text())
             assert alive, f"{what}; the screen:\n{shown}"
             expect_limit(time.monotonic() < limit, f"{what}; the screen:\n{shown}")
             alive = self.pump(0.05)
@@ -232,7 +156,7 @@ class Terminal:
         """The exit status."""
         limit = time.monotonic() + timeout
         while self.status is None:
-            expect_limit(time.monotonic() < limit, "it does not end:\n" + "\n".join(self.screen.lines()))
+            expect_limit(time.monotonic() < limit, "it does not end:\n" + "\n".join(self.screen.text()))
             self.pump(0.02)
             pid, status = os.waitpid(self.pid, os.WNOHANG)
             if pid:
@@ -257,7 +181,7 @@ class Prompt(Terminal):
     def enter(self, line):
         """Types the rest of a line; returns the lines between it and the next prompt."""
         self.pump(0)
-        self.screen.clear()
+        self.screen.reset()
         self.type(line + "\r")
         self.until(lambda lines: len(lines) > 1 and re.fullmatch(r"(not )?\S+>", lines[-1]), f"no prompt after {line!r}", 30)
-        return self.screen.lines()[1:-1]
+        return self.screen.text()[1:-1]
