@@ -305,7 +305,8 @@ def the_restore_job_brings_keys_and_users_once():
 
         assert job().returncode != 0 and ask(new.proxy, "DBSIZE") == 0, "it could not have recorded its success"
         config_maps["rh-ringhold-restore"] = {}
-        assert (first := job()).returncode == 0, first
+        first = job()
+        assert first.returncode == 0, first
         assert AsUser(new.proxy, "shop").redis().get("key:1") == pairs["key:1"].encode()
         assert "0a" * 32 in str(ask(new.proxy, "ACL REVOKED"))
         assert ask(new.proxy, "SET key:1 newer") == "OK"

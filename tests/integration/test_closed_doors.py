@@ -282,7 +282,8 @@ def the_health_port_names_no_tenant_and_no_key():
         for node, port in zip((cluster.proxy, cluster["a"]), ports):
             with node.connect() as client:
                 assert says(client.command("EVAL", "return redis.error_reply(KEYS[1] .. ' is locked')", 1, "token.4711"), "token.4711")
-                assert b'tenant="acme"' in (metrics := client.command("METRICS")) and b"token.4711" not in metrics
+                metrics = client.command("METRICS")
+                assert b'tenant="acme"' in metrics and b"token.4711" not in metrics
             page = http.client.HTTPSConnection("127.0.0.1", port, context=cluster.certs.context(None))
             page.request("GET", "/metrics")
             text = page.getresponse().read()

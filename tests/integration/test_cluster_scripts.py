@@ -128,7 +128,8 @@ def the_scripts_work_with_the_default_user_off():
         assert "NOAUTH" not in place.up().stderr
         assert "NOAUTH" in place.node().redis_cli("GET", "k").stdout
         for words in (("kill", "--leader", "a"), ("start",), ("add",)):
-            assert (result := place.script(*words)).returncode == 0, result
+            result = place.script(*words)
+            assert result.returncode == 0, result
         # As cluster/add advises: without naming a certificate.
         result = run([workspace.CLIENT, "-p", place.port, "cluster", "remove", "b"], env=place.env)
         assert result.returncode == 0, result
@@ -451,7 +452,8 @@ def a_single_process_crashes_grows_and_restarts(flags):
     with Place() as place:
 
         def script(*words):
-            assert (result := place.script(*words)).returncode == 0, result
+            result = place.script(*words)
+            assert result.returncode == 0, result
 
         assert place.script("up", "--single", "--shards", "2").returncode == 2
         assert "in the process of a" in place.up("--single", *flags).stdout
@@ -468,7 +470,8 @@ def a_single_process_crashes_grows_and_restarts(flags):
         script("start", "a")
         # The process is still needed for its proxy when its shard has gone.
         eventually(lambda: place.node().ringhold("DBSIZE").returncode == 0, "both shards answer", 20, 0.1)
-        assert (result := place.node().ringhold("cluster", "remove", "a", "--wait", who="admin")).returncode == 0, result
+        result = place.node().ringhold("cluster", "remove", "a", "--wait", who="admin")
+        assert result.returncode == 0, result
         script("down")
         place.up()
         assert set(place.pids()) == {"a", "b"} and ask(place.node(), "GET", "k") == b"v"

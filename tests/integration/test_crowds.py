@@ -25,7 +25,8 @@ def longest_get(reader, key, goes_on):
     longest = 0
     while goes_on():
         began = time.monotonic()
-        assert (reply := reader.command("GET", f"{{{key}}}other")) is None, reply
+        reply = reader.command("GET", f"{{{key}}}other")
+        assert reply is None, reply
         longest = max(longest, time.monotonic() - began)
         time.sleep(0.01)
     return longest

@@ -149,7 +149,8 @@ def limits_refuse_quickly_and_change_nothing():
             (("JSON.SET", "many", "$[*]", "[1000]"), "at most 16 MB"),
             (("JSON.DEL", "many", "$..*"), "make it narrower"),
         ):
-            assert says(reply := client.command(*words), cause), (words[:2], cause, repr(reply)[:200])
+            reply = client.command(*words)
+            assert says(reply, cause), (words[:2], cause, repr(reply)[:200])
         expect_limit(time.monotonic() - started < 15)
         assert client.command("JSON.MGET", "deep", "many", ".") == [nested(128).encode(), many.encode()]
         assert client.command("JSON.ARRAPPEND", "many", "$[-1]", 2) == [2]

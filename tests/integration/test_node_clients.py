@@ -117,7 +117,8 @@ def ioredis_with_sentinel_follows_a_failover_and_a_resize():
 
         def step(number):
             program.stdin.write("n\n")
-            assert (line := program.stdout.readline()) == f"{number}\n", line
+            line = program.stdout.readline()
+            assert line == f"{number}\n", line
 
         assert through_failover_and_resize(cluster, step) == int(door.redis().get("n"))
 
@@ -133,6 +134,7 @@ def documents_of_node_redis_in_a_failover_and_a_resize():
 
         def step(number):
             program.stdin.write(f"doc:{number % 10}\n")
-            assert (line := program.stdout.readline()) == f"{(number + 9) // 10}\n", line
+            line = program.stdout.readline()
+            assert line == f"{(number + 9) // 10}\n", line
 
         through_failover_and_resize(cluster, step)

@@ -27,7 +27,8 @@ def info(connection):
 
 def expect_info(connection, **wanted):
     shown = info(connection)
-    assert (got := {name: shown.get(name) for name in wanted}) == {name: str(value) for name, value in wanted.items()}, got
+    got = {name: shown.get(name) for name in wanted}
+    assert got == {name: str(value) for name, value in wanted.items()}, got
 
 
 def library(name, *functions):
@@ -135,7 +136,8 @@ def refusals_are_logged_with_their_command_and_counted():
         client.command("HELLO", 2, "AUTH", "bob", "secret", "SETNAME", "shop")
         for words in (("del", "own"), ("get", "other"), ("publish", "news", 1), ("auth", "bob", "wrong"), ("eval", CALL, 0, "get", "other")):
             client.command(*words)
-            assert re.search(f" name=shop .* cmd={words[0]} user=bob ", entry := str(admin.command("ACL", "LOG", 1))), entry
+            entry = str(admin.command("ACL", "LOG", 1))
+            assert re.search(f" name=shop .* cmd={words[0]} user=bob ", entry), entry
         expect_info(admin, acl_access_denied_auth=1, acl_access_denied_cmd=1, acl_access_denied_key=2, acl_access_denied_channel=1)
 
 

@@ -17,7 +17,8 @@ def shown(node, *names):
 
 
 def configure(node, words):
-    assert (reply := ask(node, f"CONFIG SET {words}")) == "OK", reply
+    reply = ask(node, f"CONFIG SET {words}")
+    assert reply == "OK", reply
 
 
 def fill(node, count=60):

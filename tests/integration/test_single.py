@@ -102,7 +102,8 @@ def it_is_the_whole_product(kind):
             assert server.beside(port).redis_cli(*of_other_ca, "PING").stdout == "PONG\n"
         archive = server.folder / "archive"
         for words in (("backup", archive), ("FLUSHALL",), ("restore", archive)):
-            assert (result := server.ringhold(*words, who="admin")).returncode == 0, result
+            result = server.ringhold(*words, who="admin")
+            assert result.returncode == 0, result
         assert admin.command("MGET", "k", "renamed") == [b"v", b"w"]
 
 

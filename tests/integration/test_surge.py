@@ -90,7 +90,8 @@ def ordinary_handshakes_do_not_fill_the_buffers():
     with standalone("--buffer-memory", "8mb") as server, contextlib.ExitStack() as stack:
         clients = begin_handshakes(stack, server, [client_hello(server)] * 100)
         assert all(client.recv(1) for client in clients)
-        assert not (closed := count_with(select.POLLRDHUP, clients)), f"{closed} were closed"
+        closed = count_with(select.POLLRDHUP, clients)
+        assert not closed, f"{closed} were closed"
 
 
 @case(timeout=60, full_only=True)

@@ -103,7 +103,8 @@ def messages_events_and_feeds_stay_within_a_tenant(door):
                 assert name == "shop" or writer.command("FLUSHALL") == "OK"
         heard = {tuple(listener.reply()[2:]) for _ in range(4)}
         assert heard == {(b"__keyspace@3__:shop", b"set"), (b"__keyevent@3__:set", b"shop"), (b"news", b"shop"), (b"script", b"shop")}, heard
-        assert re.search(r'\[3 .*"SET" "shop"', line := monitor.reply()), line
+        line = monitor.reply()
+        assert re.search(r'\[3 .*"SET" "shop"', line), line
         assert cache.reply() == [b"invalidate", [b"shop"]]
 
 

@@ -107,10 +107,12 @@ def monitor_shows_the_commands_of_every_shard(place):
         assert monitor.command("MONITOR") == "OK"
         for number in range(20):
             client.command("SET", number, "a\nb")
-            assert (line := monitor.reply()).endswith(f'] "SET" "{number}" "a\\nb"'), line
+            line = monitor.reply()
+            assert line.endswith(f'] "SET" "{number}" "a\\nb"'), line
         client.command("EVAL", "return redis.call('get', KEYS[1])", 1, "k")
         assert '"EVAL"' in monitor.reply()
-        assert (line := monitor.reply()).endswith('[0 lua] "get" "k"'), line
+        line = monitor.reply()
+        assert line.endswith('[0 lua] "get" "k"'), line
         client.command("SET", "k", "x" * 100_000)
         assert len(monitor.reply()) < 1200
 

@@ -22,11 +22,13 @@ def every_command_is_refused_at_every_door_to_a_user_who_lacks_it(place):
         assert len(table) > 300
         with logged_in(node, "none") as none, logged_in(node, "doors") as doors:
             for name, flags, words in table:
-                assert says(reply := none.command(*words), "NOPERM"), (name, reply)
+                reply = none.command(*words)
+                assert says(reply, "NOPERM"), (name, reply)
                 if name in ("multi", "exec", "eval"):
                     continue
                 assert doors.command("MULTI") == "OK"
-                assert says(reply := doors.command(*words), "NOPERM"), (name, reply)
+                reply = doors.command(*words)
+                assert says(reply, "NOPERM"), (name, reply)
                 assert says(doors.command("EXEC"), "EXECABORT"), name
                 reply = doors.command("EVAL", script, 1, "1", *words)
                 assert says(reply, "no permissions") or says(reply, "not allowed from script"), (name, flags, reply)
@@ -134,8 +136,10 @@ def a_certificate_logs_in_until_it_is_revoked_and_restarts_forget_nothing():
             node.kill()
         for node in nodes:  # the first one has no majority yet
             node.start()
-            assert says(reply := ask(node, "GET shop:1", "client"), "NOAUTH"), (node.name, reply)
-            assert says(reply := ask(node, "GET shop:1", "shop"), "revoked"), (node.name, reply)
+            reply = ask(node, "GET shop:1", "client")
+            assert says(reply, "NOAUTH"), (node.name, reply)
+            reply = ask(node, "GET shop:1", "shop")
+            assert says(reply, "revoked"), (node.name, reply)
         assert ask(cluster.proxy, "SET k v", "billing") == "OK"
         assert cluster.proxy.ringhold("unrevoke", certs.cert("shop"), who="admin").returncode == 0
         assert ask(cluster.proxy, "SET shop:1 v", "shop") == "OK"

@@ -18,6 +18,8 @@ SHELL_SCRIPT = re.compile(rb"#!.*\b(ba)?sh\b")
 PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----")
 # A path of the machine it was written on.
 ABSOLUTE_PATH = re.compile(rb"(?<![\w.$}/])/(?:work|home|root|Users)/[\w.-]+")
+# When pytest 8 rewrites an assertion, it evaluates an assignment expression more than once, so a command would be sent twice.
+ASSIGNMENT_IN_ASSERTION = re.compile(rb"^\s*assert .* := ")
 
 
 def run_suite(plan, report):
@@ -61,6 +63,7 @@ def searches(plan, files):
         "style.fmt_join_has_its_header": lambda: joins_without_header(plan, files),
         "style.no_private_key": lambda: matching(plan, files, PRIVATE_KEY),
         "style.no_absolute_path": lambda: matching(plan, files, ABSOLUTE_PATH),
+        "style.no_assignment_in_assertion": lambda: matching(plan, [path for path in files if path.suffix == ".py"], ASSIGNMENT_IN_ASSERTION),
         "style.text_files_end_in_newline": lambda: without_newline(plan, files),
         "style.links": lambda: broken_links(plan, [path for path in files if path.suffix == ".md"]),
     }

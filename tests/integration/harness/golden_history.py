@@ -34,7 +34,8 @@ def run_script(node):
                 start_waiting(node, waiters[-1], words)
             elif words == ["<woken>"]:
                 while waiters:
-                    assert isinstance(answer := waiters.pop().reply(), (list, bytes)), answer
+                    answer = waiters.pop().reply()
+                    assert isinstance(answer, (list, bytes)), answer
             else:
                 reply = connection.command(*(reply if word == "<reply>" else word for word in words))
                 assert isinstance(reply, ReplyError) == (mark == "!"), f"{words}: {reply}"

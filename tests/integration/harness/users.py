@@ -13,12 +13,14 @@ def ask(node, line, who="admin"):
 
 def define(node, *users):
     for user in users:
-        assert (reply := ask(node, f"ACL SETUSER {user}")) == "OK", reply
+        reply = ask(node, f"ACL SETUSER {user}")
+        assert reply == "OK", reply
 
 
 def logged_in(node, name, password="secret", **options):
     connection = node.connect(**options)
-    assert (reply := connection.command("AUTH", name, password)) == "OK", reply
+    reply = connection.command("AUTH", name, password)
+    assert reply == "OK", reply
     return connection
 
 
@@ -46,7 +48,8 @@ def file_with(text):
 
 def add_tenant(node, name, settings=""):
     """With a user of the same name."""
-    assert (reply := ask(node, f"ACL TENANT {name} {settings}")) == "OK", reply
+    reply = ask(node, f"ACL TENANT {name} {settings}")
+    assert reply == "OK", reply
     define(node, f"{name} on >secret tenant={name} ~* &* +@all")
 
 
