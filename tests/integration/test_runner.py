@@ -5,13 +5,15 @@ import re
 import shutil
 import sys
 import textwrap
+from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip, case
 from harness.processes import run
+from harness.wait import eventually
 
 HEAD = """
-import time
+import os, signal, subprocess, time
 from pathlib import Path
 from harness.case import Skip, case, expect_limit, only_for_slow_cases
 from harness.processes import Server
@@ -40,9 +42,11 @@ class Checkout:
         self.root = workspace.new_folder("checkout")
         for folder in ("tests/runner", "tests/integration/harness"):
             shutil.copytree(workspace.ROOT / folder, self.root / folder)
+        for name in ("conftest.py", "pytest.ini"):
+            shutil.copy(workspace.ROOT / "tests" / name, self.root / "tests")
         (self.root / "build").mkdir()
         for name, text in files.items():
-            self.write(f"tests/integration/test_{name}.py", HEAD + textwrap.dedent(text))
+            self.write(f"tests/integration/subject/test_{name}.py", HEAD + textwrap.dedent(text))
 
     def write(self, name, text):
         path = self.root / name
@@ -74,9 +78,8 @@ def only_a_missed_limit_gets_a_second_try():
         def ended_server(how):
             Server("server", "/bin/sh", ["-c", "ulimit -c 0; " + how], ".").start(wait=False).process.wait()
 
-        @case()
-        def slow_once():
-            print("no report, and no end of line", end="", flush=True)
+        @case(variants={"[1]": 1})
+        def slow_once(_):
             measured = "the first " + "figure"
             expect_limit(is_second_try("slow"))
 
@@ -118,12 +121,71 @@ def only_a_missed_limit_gets_a_second_try():
         def crash_that_nobody_looks_at():
             ended_server("kill -ABRT $$")
     """
-    lines = Checkout(some=cases, unreadable="raise ImportError('at the top')").run("integration")
+    lines = Checkout(some=cases).run("integration")
+    assert named("second try: ", lines) == ["[1]", "always_slow"], lines
+    assert passed(lines) == ["integration.some.slow_once.[1]"], lines
+    assert any("'the first figure'" in line for line in lines), lines
+    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 8 failed"], lines
+
+
+def has_ended(pid):
+    status = Path(f"/proc/{pid}/status")
+    return not status.exists() or "zombie" in status.read_text()
+
+
+@case()
+def a_file_that_breaks_fails_and_leaves_no_process():
+    hangs = """
+        from harness import events
+        events.GRACE_SECONDS = 0
+
+        @case(timeout=1)
+        def beyond_its_time_limit():
+            Path("pid").write_text(str(subprocess.Popen(["sleep", "60"]).pid))
+            signal.signal(signal.SIGALRM, signal.SIG_IGN)
+            time.sleep(60)
+    """
+    exits = "@case()\ndef with_status_0():\n    os._exit(0)\n"
+    checkout = Checkout(hangs=hangs, exits=exits, unreadable="raise ImportError('at the top')", skipped="raise Skip('all of it')")
+    lines = checkout.run("integration")
+    assert named("failed: ", lines) == ["(file)", "(file)", "beyond_its_time_limit", "with_status_0"], lines
     assert any("ImportError: at the top" in line for line in lines), lines
-    assert named("second try: ", lines) == ["always_slow", "slow_once"], lines
-    assert "slow_once" not in named("failed: ", lines), lines
-    assert any("measured = 'the first figure'" in line for line in lines), lines
-    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 9 failed"], lines
+    eventually(lambda: has_ended((checkout.root / "pid").read_text()), "the process of the hung case has ended")
+
+
+@case()
+def an_alone_case_runs_after_all_others():
+    measures = "@case(alone=True)\ndef measures():\n    assert Path('done').exists()\n"
+    checkout = Checkout(a=measures, b="@case()\ndef works():\n    time.sleep(0.5)\n    Path('done').touch()\n")
+    assert checkout.run("integration")[-1] == "2 passed, 0 failed"
+
+
+@case()
+def two_files_cannot_share_a_name():
+    checkout = Checkout(some="")
+    checkout.write("tests/integration/other/test_some.py", "")
+    result = run([sys.executable, "-B", *"tests/runner/main.py --length quick --build build --preset release integration".split()], cwd=checkout.root)
+    assert result.returncode == 1 and "would have the same names" in result.stderr
+
+
+@case()
+def plain_pytest_shows_values_and_logs_and_ends_the_servers():
+    cases = """
+        from harness.checks import is_small
+
+        @case()
+        def fails():
+            server = Server("server", "/bin/sh", ["-c", "echo last $((1 + 1)) words >&2; exec sleep 60"], ".").start(wait=False)
+            server.wait_log("words")
+            Path("pid").write_text(str(server.process.pid))
+            is_small("abc")
+    """
+    checkout = Checkout(some=cases)
+    checkout.write("tests/integration/harness/checks.py", "def is_small(text):\n    assert len(text) < 2\n")
+    command = [sys.executable, "-m", "pytest", "tests/integration/subject/test_some.py"]
+    result = run(command, env={"PYTHONPATH": "", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": ""}, cwd=checkout.root)
+    assert result.returncode == 1 and "assert 3 < 2" in result.stdout and "last 2 words" in result.stdout, result.stdout + result.stderr
+    assert has_ended((checkout.root / "pid").read_text())
 
 
 @case()
@@ -180,7 +242,8 @@ def each_seed_is_either_quick_or_slow():
         ranges = (re.fullmatch(r"sim.raft.(\d+)-(\d+)", name) for name in passed(checkout.run(*options, "--only", "sim.raft.*", "sim", length=length)))
         return sorted(seed for found in ranges for seed in range(int(found[1]), int(found[2]) + 1))
 
-    assert (quick := seeds("quick")) and quick + seeds("slow") == seeds("standard")
+    quick = seeds("quick")
+    assert quick and quick + seeds("slow") == seeds("standard")
     assert [seed for number in (1, 2, 3) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
 
 

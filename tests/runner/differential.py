@@ -1,8 +1,9 @@
 """Random commands to a real Redis and to Ringhold, whose replies must be the same: the cases of tests/differential."""
 
+import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
-from integration import run_file
+from integration import Lane
 
 # Every case has one of them in its name.
 MODES = ("direct", "proxy")
@@ -15,13 +16,7 @@ def parts(_plan):
 def run_suite(plan, report):
     """The modes side by side: each is one long conversation, in which one speaks while the other listens."""
     path = plan.root / "tests" / "differential" / "cases.py"
-
-    def run_mode(number):
-        only = [parts(plan)[number]]
-        run_file(plan, report, path, "differential.", "among-others", f"{number}/{len(MODES)}", only=only)
-
-    if report.only:
-        run_file(plan, report, path, "differential.", "among-others")
-        return
-    with ThreadPoolExecutor(len(MODES)) as pool:
-        list(pool.map(run_mode, range(len(MODES))))
+    shares = [report.only] if report.only else [[part] for part in parts(plan)]
+    with ThreadPoolExecutor(len(shares)) as pool, contextlib.ExitStack() as stack:
+        lanes = [stack.enter_context(Lane(plan, number, len(shares))) for number in range(len(shares))]
+        list(pool.map(lambda lane, patterns: lane.run_file(report, path, "differential.", patterns), lanes, shares))

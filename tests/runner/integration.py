@@ -1,23 +1,18 @@
-"""Real processes, real TLS, stock clients: each tests/integration/test_*.py runs in a process of its own, which reports its
-cases one by one as lines of JSON. So do the cases of tests/differential."""
+"""Real processes, real TLS, stock clients: each test_*.py under tests/integration runs in a pytest process of its own, since cases
+enter namespaces and the harness keeps state. tests/differential and tests/kubernetes run in the same way."""
 
+import contextlib
+import glob
 import json
 import os
 import queue
-import subprocess
 import sys
-import tempfile
-import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
+from subprocess import PIPE, Popen
 
 import turns
-from process import CORES, kill_group
+from process import CORES
 
-# A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
-GRACE_SECONDS = 45
-# After its last case, a file removes its folder, which may hold several installations of Debian.
-CLEANUP_SECONDS = 300
 # Most cases wait for something most of the time, and quick ones bring little load.
 FILES_PER_CORE = 1.5
 QUICK_FILES_PER_CORE = 2
@@ -27,13 +22,18 @@ LANES_MAX = 8
 LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
 # `tests/run sanitize` runs these under ThreadSanitizer: they use a proxy's threads, and those that write files.
 THREADED_FILES = ("pipelines", "reload", "shutdown", "backup", "metrics_figures", "replicas", "tracking")
+# pytest's marks of the cases that a length has. The other lengths have all.
+MARKS = {"quick": "not slow", "slow": "slow"}
 
 
 def files_of(plan):
     """The prefix of the cases' names, by file."""
-    folder = plan.root / "tests" / "integration"
-    names = THREADED_FILES if plan.length == "sanitize" else [path.stem.removeprefix("test_") for path in folder.glob("test_*.py")]
-    return {folder / f"test_{name}.py": f"integration.{name}." for name in sorted(names, key=lambda name: (name not in LONGEST_FILES, name))}
+    paths = {}
+    for path in (plan.root / "tests" / "integration").rglob("test_*.py"):
+        if (other := paths.setdefault(path.stem.removeprefix("test_"), path)) != path:
+            sys.exit(f"tests/run: the cases of {path} and {other} would have the same names; rename one of the files")
+    names = THREADED_FILES if plan.length == "sanitize" else paths
+    return {paths[name]: f"integration.{name}." for name in sorted(names, key=lambda name: (name not in LONGEST_FILES, name))}
 
 
 def parts(plan):
@@ -53,13 +53,12 @@ class FirstTry:
 
     def __init__(self, report):
         self.report = report
-        self.only, self.passed, self.skipped = report.only, report.passed, report.skipped
-        self.failed, self.broke = report.failed, report.broke
+        self.passed, self.skipped, self.failed, self.broke = report.passed, report.skipped, report.failed, report.broke
         self.names = []
 
     def missed_limit(self, name, seconds, output):
         self.report.tries_again(name, seconds, output)
-        self.names.append(name)
+        self.names.append(glob.escape(name))
 
 
 def run_files(plan, report, files, patterns, meanwhile):
@@ -67,108 +66,78 @@ def run_files(plan, report, files, patterns, meanwhile):
     themselves when all that has ended."""
     first_tries = {path: FirstTry(report) for path in files}
     files_per_core = QUICK_FILES_PER_CORE if plan.length == "quick" else FILES_PER_CORE
-    lanes = 1 if plan.sanitized else min(round(files_per_core * CORES), LANES_MAX)
-    started = []
+    count = min(1 if plan.sanitized else round(files_per_core * CORES), LANES_MAX, len(files))
     free = queue.SimpleQueue()
-    for lane in range(lanes):
-        free.put(f"{lane}/{lanes}")
 
-    def run_in_a_lane(file):
+    def run_in_a_lane(path):
         lane = free.get()
         try:
-            run_file(plan, first_tries[file[0]], *file, "among-others", lane, started, patterns[file[0]])
+            return lane.run_file(first_tries[path], path, files[path], patterns[path])
         finally:
             free.put(lane)
 
-    with ThreadPoolExecutor(lanes) as pool:
-        try:
-            ends = pool.map(run_in_a_lane, files.items())
-            meanwhile()
-            list(ends)
-        except BaseException:
-            pool.shutdown(wait=False, cancel_futures=True)
-            for process in started:
-                kill_group(process)
-            raise
-    for path, prefix in files.items():
-        tries = {"among-others": first_tries[path]}
-        if "alone=True" in path.read_text():
-            tries["alone"] = FirstTry(report)
-            run_file(plan, tries["alone"], path, prefix, "alone", only=patterns[path])
-        for part, first in tries.items():
-            if first.names:
-                run_file(plan, report, path, prefix, part, only=first.names)
+    # The lanes end first, so that an interrupted run does not wait for its files.
+    with ThreadPoolExecutor(max(count, 1)) as pool, contextlib.ExitStack() as lanes:
+        for number in range(count):
+            free.put(lanes.enter_context(Lane(plan, number, count)))
+        lanes.callback(pool.shutdown, wait=False, cancel_futures=True)
+        ends = pool.map(run_in_a_lane, files)
+        meanwhile()
+        has_alone_cases = dict(zip(files, ends))
+    with Lane(plan) as lane:
+        for path, prefix in files.items():
+            tries = {False: first_tries[path], True: FirstTry(report)}
+            if has_alone_cases[path]:
+                lane.run_file(tries[True], path, prefix, patterns[path], alone=True)
+            for alone, first in tries.items():
+                if first.names:
+                    lane.run_file(report, path, prefix, first.names, alone)
 
 
-def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=None):
-    """`started` gets the process, for whoever has to end it. `only`: patterns of cases, instead of those asked for."""
-    environment = {
-        **os.environ,
-        "RINGHOLD_TEST_LANE": lane,
-        "RINGHOLD_TEST_BIN": str(plan.bin),
-        "RINGHOLD_TEST_LENGTH": plan.length,
-        "RINGHOLD_TEST_FULL": "1" if plan.full else "",
-        "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
-        "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
-        "PYTHONPATH": os.pathsep.join([str(path.parent), str(plan.root / "tests" / "integration")]),
-        "PYTHONNOUSERSITE": "1",
-        # Each file's process would compile the harness again.
-        "PYTHONPYCACHEPREFIX": os.environ.get("PYTHONPYCACHEPREFIX", str(plan.build / "pycache")),
-        "PYTHONDONTWRITEBYTECODE": "",
-    }
-    command = [sys.executable, "-m", "harness.runner", str(path), prefix, part, *(report.only if only is None else only)]
-    # Whatever is no report goes to a file of its own: in the same pipe, a thread's traceback could cut a report in two.
-    with tempfile.TemporaryFile("a+", errors="replace") as printed:
-        process = subprocess.Popen(
-            command,
-            cwd=plan.root,
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=printed,
-            start_new_session=True,
-        )
-        if started is not None:
-            started.append(process)
-        try:
-            running, problem = follow(report, process)
-        finally:
-            kill_group(process)
-            process.wait()
-        if problem:
-            printed.seek(0)
-            report.broke(running or prefix + "(file)", 0, f"{problem}\n{printed.read()}")
+class Lane:
+    """A process of harness/lane.py, which runs one file at a time, with its own share of the ports."""
 
+    def __init__(self, plan, number=0, count=1):
+        self.marks = MARKS.get(plan.length, "")
+        environment = {
+            **os.environ,
+            "RINGHOLD_TEST_LANE": f"{number}/{count}",
+            "RINGHOLD_TEST_BIN": str(plan.bin),
+            "RINGHOLD_TEST_FULL": "1" if plan.full else "",
+            "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
+            "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
+            "PYTEST_ADDOPTS": "",
+            "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+            "PYTHONPATH": str(plan.root / "tests" / "integration"),
+            "PYTHONNOUSERSITE": "1",
+            # Each file's process would compile the harness again.
+            "PYTHONPYCACHEPREFIX": os.environ.get("PYTHONPYCACHEPREFIX", str(plan.build / "pycache")),
+            "PYTHONDONTWRITEBYTECODE": "",
+        }
+        command = [sys.executable, "-m", "harness.lane"]
+        self.process = Popen(command, cwd=plan.root, env=environment, stdin=PIPE, stdout=PIPE, text=True, start_new_session=True)
 
-def follow(report, process):
-    """Records the reports of the process. Returns the case that it did not finish, and what went wrong with it; each may be None."""
-    lines = queue.Queue()
-    threading.Thread(target=read_lines, args=(process.stdout, lines), daemon=True).start()
-    running = None
-    limit = time.monotonic() + 60 + GRACE_SECONDS
-    while True:
-        try:
-            line = lines.get(timeout=max(0.1, limit - time.monotonic()))
-        except queue.Empty:
-            return running, "did not end within its time"
-        if line is None:
-            break
-        event = json.loads(line)
-        if event["event"] == "start":
-            running = event["name"]
-            limit = time.monotonic() + event["timeout"] + GRACE_SECONDS
-        else:
-            running = None
-            limit = time.monotonic() + CLEANUP_SECONDS
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.terminate()  # it kills the running file's processes
+        self.process.wait()
+
+    def run_file(self, report, path, prefix, patterns, alone=False):
+        """Runs either the `alone` cases that match `patterns`, or the others. Returns whether it has left out any `alone` case."""
+        job = {"arguments": [str(path), "-m", self.marks], "choice": {"prefix": prefix, "patterns": patterns, "alone": alone}}
+        print(json.dumps(job), file=self.process.stdin, flush=True)
+        running, has_alone_cases = None, False
+        for event in map(json.loads, self.process.stdout):
+            if event["event"] == "exit":
+                if running or event["status"] != 0:
+                    report.broke(running or prefix + "(file)", 0, f"its process ended with status {event['status']}\n{event['output']}")
+                return has_alone_cases
+            running = event["name"] if event["event"] == "start" else None
+            has_alone_cases |= event["event"] == "has-alone-cases"
             record(report, event)
-    status = process.wait()
-    return running, f"its process ended with status {status}" if running or status != 0 else None
-
-
-def read_lines(stream, lines):
-    for line in stream:
-        lines.put(line.decode(errors="replace"))
-    lines.put(None)
+        raise RuntimeError(f"the lane of {path} has ended with status {self.process.wait()}")
 
 
 def record(report, event):
@@ -178,5 +147,5 @@ def record(report, event):
         report.skipped(event["name"], event["reason"])
     elif event["event"] == "missed":
         report.missed_limit(event["name"], event["seconds"], event["output"])
-    else:
+    elif event["event"] == "fail":
         report.failed(event["name"], event["seconds"], event["output"])
