@@ -17,7 +17,7 @@ set(RINGHOLD_warm_OPTIONS -O2)
 set(RINGHOLD_cold_OPTIONS -O1)
 set(RINGHOLD_test_OPTIONS -Og -g0)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # These passes take time, and save this code next to no instructions (tests/integration/test_instructions.py).
+  # These passes take time, and save this code next to no instructions (tests/integration/resources/test_instructions.py).
   foreach(kind hot warm)
     list(APPEND RINGHOLD_${kind}_OPTIONS -fno-devirtualize-speculatively -fno-gcse -fno-ipa-icf -fno-rerun-cse-after-loop)
   endforeach()

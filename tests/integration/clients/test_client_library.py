@@ -13,7 +13,7 @@ from harness.cluster import Cluster, dataserver, standalone
 from harness.processes import run
 from harness.wait import eventually
 
-SOURCES = workspace.ROOT / "tests" / "integration" / "client_library"
+SOURCES = workspace.ROOT / "tests" / "integration" / "clients" / "client_library"
 EXAMPLE = workspace.ROOT / "client" / "example"
 BUILD = workspace.BIN.parent
 COMPILE_TIMEOUT = 240

@@ -12,7 +12,7 @@ from harness.second_door import cluster_with_second_door
 from harness.upheaval import growing_cluster, through_failover_and_resize
 from harness.wait import eventually
 
-NODE_FOLDER = workspace.ROOT / "tests" / "integration" / "node"
+NODE_FOLDER = workspace.ROOT / "tests" / "integration" / "clients" / "node"
 
 
 def modules():

@@ -55,7 +55,7 @@ def url_of_program(node, *flags):
 
 @case(timeout=240)
 def stock_clients_need_only_the_url():
-    environment = {"NODE_PATH": str(npm.modules(workspace.ROOT / "tests" / "integration" / "node"))}
+    environment = {"NODE_PATH": str(npm.modules(workspace.ROOT / "tests" / "integration" / "clients" / "node"))}
     python = PYTHON + "client.incr('n'); value = os.urandom(5 << 20); assert client.echo(value) == value"
     shell = 'redis-cli -u "$REDIS_URL" INCR n && redis-cli -3 -u "$REDIS_URL" INCR n'
     with Cluster(1) as cluster:

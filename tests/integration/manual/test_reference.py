@@ -2,7 +2,7 @@
 
 After a change of the command table, of flags or of CONFIG parameters, this brings commands.md and configuration.md up to date:
 
-    /usr/bin/python3 tests/integration/test_reference.py --rewrite
+    PYTHONPATH=tests/integration /usr/bin/python3 tests/integration/manual/test_reference.py --rewrite
 
 RINGHOLD_TEST_BIN=FOLDER before it names the programs, if they are not in build/bin."""
 
@@ -19,7 +19,7 @@ from harness.real_redis import redis_server
 from harness.redis_releases import NEWER, RealRedis
 from harness.resp import ReplyError
 
-REWRITE = f"RINGHOLD_TEST_BIN={workspace.BIN} /usr/bin/python3 tests/integration/test_reference.py --rewrite"
+REWRITE = f"RINGHOLD_TEST_BIN={workspace.BIN} PYTHONPATH=tests/integration /usr/bin/python3 tests/integration/manual/test_reference.py --rewrite"
 PROGRAMS = ("common", "cluster", "dataserver", "proxy", "client")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 

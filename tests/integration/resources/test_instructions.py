@@ -1,6 +1,6 @@
 """The main path gets no longer unnoticed: instructions per command, beside those of instructions.json.
 
-`/usr/bin/python3 tests/integration/test_instructions.py --rewrite`, with RINGHOLD_TEST_BIN=FOLDER, counts them anew.
+`PYTHONPATH=tests/integration /usr/bin/python3 tests/integration/resources/test_instructions.py --rewrite`, with RINGHOLD_TEST_BIN=FOLDER, counts them anew.
 They hold for a whole build: an edited source leaves its batch, which can cost 3%. `rm build/whole-build` and `tests/run` undo that.
 """
 

@@ -1,5 +1,5 @@
 // The files of a replica and of an archive, with hostile text and numbers. Files with keys are tested with
-// real servers: tests/integration/test_written_files.py.
+// real servers: tests/integration/replicas/test_written_files.py.
 #include <doctest/doctest.h>
 
 #include <tuple>
