@@ -8,7 +8,7 @@ from harness.browser import Browser
 from harness.case import case
 from harness.cluster import Cluster
 from harness.dashboard import enter, shows
-from harness.http import curl, once
+from harness.http import curl
 
 DOCS = workspace.ROOT / "docs"
 
