@@ -530,6 +530,9 @@ Id128 DataServer::shard_id() const {
 void DataServer::relocate_blocks(std::size_t steps) {
   impl_->housekeeping().relocate_blocks(steps);
 }
+void DataServer::set_level_of_cache(ReleaseLevel level) {
+  impl_->shard_.state().set_level(level);
+}
 std::uint64_t DataServer::backup_bytes() const {
   return impl_->backup_job() != nullptr ? impl_->backup_job()->handled_bytes() : 0;
 }

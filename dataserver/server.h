@@ -77,6 +77,8 @@ class DataServer {
   ReplicaView replica() const;
   // For the simulator: a slice of compaction that moves every block it meets. Call it between turns.
   void relocate_blocks(std::size_t steps);
+  // For the simulator: lets a cache answer like a leader of release 0.4.0 whose log has that level.
+  void set_level_of_cache(ReleaseLevel level);
 
  private:
   class Impl;

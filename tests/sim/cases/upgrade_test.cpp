@@ -103,6 +103,33 @@ TEST_CASE("upgrade: a data server refuses a caller that is older than the oldest
   }
 }
 
+TEST_CASE("upgrade: transactions and slots wait for a shard whose log is older than release 0.4.0") {
+  ClusterWorld w(Plan{.servers = 2, .spares = 0, .moves_slots = true});
+  RespClient& client = w.connect();
+  const std::string at_new = key_of(w, w.server(0).shard);
+  const std::string at_old = key_of(w, w.server(1).shard);
+  const std::vector<std::string> transaction = {"MSETNX", at_new, "1", at_old, "1"};
+  w.server(1).program->set_level_of_cache(kOldestPeerLevel - 1);
+
+  const std::string refusal = w.ask(client, transaction);
+  INFO(refusal);
+  CHECK(refusal.starts_with("-CLUSTERDOWN"));
+  CHECK(refusal.find(kLogIsTooOld) != std::string::npos);
+  CHECK(w.ask(client, {"GET", at_new}) == "$-1\r\n");
+  CHECK(w.ask(client, {"GET", at_old}) == "$-1\r\n");
+
+  w.listed[1].weight = 9;
+  w.save();
+  REQUIRE(w.sim.run_until([&] { return w.topology()->slots_to_move() > 0; }, seconds(5)));
+  const std::uint32_t waiting = w.topology()->slots_to_move();
+  w.sim.run_for(seconds(3));
+  CHECK(w.topology()->slots_to_move() == waiting);
+
+  w.server(1).program->set_level_of_cache(kOldestPeerLevel);
+  CHECK(w.sim.run_until([&] { return w.topology()->slots_to_move() == 0; }, seconds(10)));
+  CHECK(w.ask(client, transaction) == ":1\r\n");
+}
+
 // The first replies may say that there is no cluster yet.
 std::string first_answer(ClusterWorld& w, RespClient& client,
                          const std::vector<std::vector<std::string>>& commands) {
