@@ -77,8 +77,8 @@ void AttemptLocks::request_lock(std::size_t share) {
 void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answer) {
   const Id128& shard = plan_.shares[share].shard;
   awaited_shards_.erase(awaited_shards_.find(shard));
-  const bool is_granted = answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kTooLarge;
-  if (is_granted && answer.level < kOldestPeerLevel) answer = {{.failure = StepFailure::kOldLog}, {}};
+  if (answer.verdict != StepVerdict::kUnknown && answer.level < kOldestPeerLevel)
+    answer = {{.failure = StepFailure::kOldLog}, {}};
   answer.lacks_copies = answer.verdict == StepVerdict::kTooLarge &&
                         answer.copy_sizes.size() == plan_.shares[share].copied.all().size();
   if (answer.lacks_copies) answer.verdict = StepVerdict::kDone;
