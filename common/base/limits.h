@@ -251,8 +251,8 @@ inline constexpr auto kRecallPatience = std::chrono::seconds(5);
 // In a cluster of caches, an authority that has been down for this long can be replaced by an edit that
 // removes it.
 inline constexpr auto kTakeoverAfter = std::chrono::seconds(3);
-// The authority names the founders of new shards. Earlier releases do not, so a proxy does it after this
-// time.
+// The authority names the founders of new shards. It may not reach their servers, so a proxy does it after
+// this time.
 inline constexpr auto kFounderPatience = std::chrono::seconds(2);
 // The authority asks this many servers at a time whether they can be a founder: a cluster may have 1,000
 // caches.

@@ -35,7 +35,6 @@ enum class ErrorKind : std::uint8_t {
   kDiskFull,
   kShardUnavailable,
   kUnknownCommand,
-  kUnknownSubcommand,
   kScriptMissing,
   kScriptInvalid,
   kLibraryMissing,
@@ -49,8 +48,6 @@ enum class ErrorKind : std::uint8_t {
   kTargetFull,
   kOutdatedPart,  // No shard returns this kind. See Scatter::outdated.
 };
-// The reply of an older server to an option that it does not know.
-inline constexpr std::string_view kSyntaxErrorReply = "-ERR syntax error\r\n";
 // The error (LoadJob::error) of a restore or import into live data, if an eviction or a flush removed a large
 // value that was only partly written. Running the restore or import again fixes it.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
@@ -81,7 +78,6 @@ inline ErrorKind kind_of_error(std::string_view error) {
       {"ERR Library not found", ErrorKind::kLibraryMissing},
       {"ERR value is out of range", ErrorKind::kOutOfRange},
       {"ERR unknown command", ErrorKind::kUnknownCommand},
-      {"ERR unknown subcommand", ErrorKind::kUnknownSubcommand},
       {"ERR DB index", ErrorKind::kNoSuchDatabase},
       {"ERR This instance has cluster support disabled", ErrorKind::kNoCluster},
       {"ERR string exceeds ", ErrorKind::kTooLarge},

@@ -14,7 +14,7 @@ struct JobStatus {
   std::string title;           // For example "import redis://old:6379".
   std::string phase;           // "begun", "loading" or "readable".
   std::string error;           // The reason why the job cannot continue, or empty.
-  std::string id = {};         // The id for --job. Earlier releases leave it empty.
+  std::string id = {};         // The id for --job.
   std::int64_t silent_ms = 0;  // The time since the job's process last contacted the shard.
   // The number of keys that the job has handled so far, or nullopt if it has not reported that.
   std::optional<std::uint64_t> keys = {};

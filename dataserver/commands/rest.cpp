@@ -185,7 +185,7 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   }
   const bool unchanged = options->nomatch && matches(subject, *options->nomatch);
   subject.part = part_of(subject, *options);
-  // An older proxy takes a whole value of a type that it does not know for a list, but passes a part on.
+  // The proxy expects a document as one part with all of it.
   if (type == ValueType::kJson && takes == Takes::kRange)
     subject.part = Part{0, place.entry->packed().size()};
   context.reply.array(unchanged ? 3 : !subject.part ? 4 : subject.part->size == 0 ? 5 : 6);

@@ -228,7 +228,7 @@ void ReplyRecords::keep(const Stamp& stamp, std::string_view bytes) {
   insert(session, {stamp.sequence, stamp.deadline, std::string(bytes), changes_, {}});
 }
 
-// Proxies of earlier releases do not acknowledge these. The oldest have long been delivered, while the newest
+// In a log below level 11, nobody acknowledges these. The oldest have long been delivered, while the newest
 // is the one that a failover would lose. A quarter of the room is freed at once, to pay for the search.
 void ReplyRecords::drop_oldest_wakeup_replies() {
   const Room& room = rooms_[static_cast<std::size_t>(SessionKind::kWakeup)];

@@ -19,11 +19,11 @@ namespace ringhold {
 
 // What has been learnt from a transaction's earlier attempts to lock its slots and commit.
 struct AttemptHistory {
+  // Medium copies were too large for an attempt outside a group, and large copies were too large for a group.
   enum class Copies : std::uint8_t { kSmall, kMedium, kLarge };
 
-  // The size class of the keys that the transaction copies. A transaction with large copies needs a
-  // permission from CopyTurns that few transactions can hold at once. With medium copies, it needs that
-  // permission only if it runs outside a group.
+  // The size class of the keys that the transaction copies. Unless they are small, an attempt may last until
+  // the deadline. Large copies need a permission from CopyTurns that few transactions can hold at once.
   Copies copies = Copies::kSmall;
   // The largest group of transactions with which this transaction may share its locks.
   std::size_t group_size_max = SIZE_MAX;

@@ -15,7 +15,7 @@ TEST_CASE("error kinds: the sentences of released servers keep their meaning") {
   CHECK(kind_of_error("10.0.0.1:7000: the memory of b is full (--max-memory)") == ErrorKind::kTargetFull);
   CHECK(kind_of_error("ERR key 'k': a large value was removed while its parts were arriving") ==
         ErrorKind::kValueLost);
-  CHECK(kind_of_error("ERR unknown subcommand 'unknown command'") == ErrorKind::kUnknownSubcommand);
+  CHECK(kind_of_error("ERR unknown subcommand 'unknown command'") == ErrorKind::kOther);
   CHECK(kind_of_error("ERR no such key 'DB index'") == ErrorKind::kOther);
   CHECK(kind_of_error("ERR") == ErrorKind::kOther);
 }
