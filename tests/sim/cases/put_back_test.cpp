@@ -243,6 +243,7 @@ TEST_CASE("put back: a key gets its expiry back after an element that is too lar
     std::vector<std::string> push = {"RPUSH", w.queue, job};
     if (!is_list) push = {"ZADD", w.queue, "1", job};
     w.ask_all(w.producer, {{"MULTI"}, push, {"EXPIRE", w.queue, "900"}, {"EXEC"}});
+    w.sim.run_for(milliseconds(20));  // The shard takes so large an element in a commit of its own.
     REQUIRE(w.ask(w.producer, {"EXISTS", w.queue}) == ":0\r\n");
     w.proxy().resume();
     w.sim.run_for(seconds(2));

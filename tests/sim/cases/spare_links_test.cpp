@@ -24,11 +24,11 @@ struct AfterFailover : RouterWorld {
     sim.run_on(shard_loop, [&] { peers.front()->say_leader(leadership); });
     if (has_served) submit(*first, {"GET", "k"}, 1);
     pass(kMoment);
-    const Address next{"10.0.1.1", 9502};
+    address = {"10.0.1.1", 9502};
     leadership.term = 2;
-    leadership.leader = next.text();
+    leadership.leader = address.text();
     sim.run_on(shard_loop, [&] {
-      auto listening = shard_loop.world().network.listen(next, {}, *this);
+      auto listening = shard_loop.world().network.listen(address, {}, *this);
       REQUIRE(listening.ok());
       listener = std::move(*listening);
       peers.front()->say_leader(leadership);

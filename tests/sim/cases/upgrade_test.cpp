@@ -161,13 +161,30 @@ TEST_CASE("regression: a shard that has just been founded asks for no upgrade") 
 }
 
 TEST_CASE("regression: a command that waits for the level goes on as soon as the log has it") {
-  ClusterWorld w(Plan{.servers = 1, .replicas = 1, .spares = 0});
-  const auto level = [&w] { return w.server(0).program->replica().log_level; };
+  ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  for (std::size_t i = 0; i < 2; ++i) upgrade(w, w.server(i));
+  w.cluster.crash(w.server(2), CrashMode::kReset);
+  w.sim.run_for(seconds(3));
   RespClient& client = w.connect();
-  w.send(client, {"XADD", "stream", "1-1", "field", "value"});
-  REQUIRE(w.sim.run_until([&] { return level() == kOwnLevel; }, seconds(1)));
+  w.server(2).level = kNextLevel;
+  w.cluster.start(w.server(2));
+  const auto has_risen = [&w] {
+    return std::max(w.server(0).program->replica().log_level, w.server(1).program->replica().log_level) ==
+           kNextLevel;
+  };
+  std::size_t sent = 0;
+  for (int ms = 0; ms < 10'000 && !has_risen(); ++ms) {
+    if (client.replies.size() == sent) {
+      w.send(client, {"INCR", "count"});
+      ++sent;
+    }
+    w.sim.run_for(milliseconds(1));
+  }
+  REQUIRE(has_risen());
+  REQUIRE(client.replies.size() < sent);
   w.sim.run_for(limits::kHousekeepingInterval / 2);
-  CHECK(client.replies == std::vector<std::string>{"$3\r\n1-1\r\n"});
+  CHECK(client.replies.back() == fmt::format(":{}\r\n", sent));
 }
 
 TEST_CASE("upgrade: a founder that crashes while its level rises serves afterwards") {

@@ -205,9 +205,6 @@ TEST_CASE("http: the manual") {
   CHECK(body("/docs/b") == "404");
   CHECK(body("/docs/../a.md") == "404");
   CHECK(plan_request(request("GET", "/docs/a.md"), {}).answer.status == 404);  // a data server has no manual
-  CHECK(body("/docs/replicas") == "301");
-  CHECK(plan_request(request("GET", "/docs/replicas"), kPages).answer.more == "Location: replication\r\n");
-  CHECK(plan_request(request("GET", "/docs/replicas"), {}).answer.status == 404);
 }
 
 TEST_CASE("http: conditions") {

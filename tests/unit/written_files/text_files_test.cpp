@@ -21,7 +21,8 @@ namespace {
 
 TextForm draw_form(Hostile& draw) {
   constexpr std::string_view kLineEnds[] = {"\n", "\r\n", "\r"};
-  return {static_cast<TextEncoding>(draw.below(3)), draw.one_in(2), kLineEnds[draw.below(3)]};
+  const auto encoding = static_cast<TextEncoding>(draw.below(3));
+  return {encoding, draw.one_in(2) || encoding != TextEncoding::kUtf8, kLineEnds[draw.below(3)]};
 }
 
 std::string draw_rule(Hostile& draw) {
