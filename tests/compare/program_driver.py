@@ -214,6 +214,6 @@ class Program:
 def node_environment():
     """The libraries are those of the integration tests."""
     try:
-        return {"NODE_PATH": str(npm.modules(workspace.ROOT / "tests" / "integration" / "clients" / "applications"))}
+        return {"NODE_PATH": str(npm.modules(workspace.APPLICATIONS))}
     except Skip as reason:
         raise Failed(str(reason)) from None

@@ -15,7 +15,7 @@ from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
 from harness.wait import eventually
 
-FOLDER = workspace.ROOT / "tests" / "integration" / "clients" / "applications"
+FOLDER = workspace.APPLICATIONS
 PROGRAM_SECONDS = 120  # ends a program that hangs
 # Beside other cases, a failover among twelve servers can outlast the default deadline, and a write in flight then gets UNCERTAIN.
 PATIENT = ("--deadline", "10s")

@@ -10,6 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 HARNESS = Path(__file__).resolve().parent
+APPLICATIONS = HARNESS.with_name("clients") / "applications"
 BIN = Path(os.environ.get("RINGHOLD_TEST_BIN", ROOT / "build" / "bin"))
 DATASERVER = BIN / "ringhold-dataserver"
 PROXY = BIN / "ringhold-proxy"

@@ -83,7 +83,7 @@ def cluster_of_the_page():
 @case(timeout=240, variants=EXAMPLES | (MORE_EXAMPLES if FULL else {}))
 def writes_to_the_advised_database(example):
     language, block = blocks(example.section)[0]
-    environment = {"NODE_PATH": str(npm.modules(workspace.HARNESS.with_name("applications")))} if language == "js" else {}
+    environment = {"NODE_PATH": str(npm.modules(workspace.APPLICATIONS))} if language == "js" else {}
     with cluster_of_the_page() as cluster, cluster.proxy.redis(db=example.database) as client:
         for name, text in (("settings", block), ("program", example.program.replace("<block>", block))):
             (cluster.folder / name).write_text(text.replace("9443", str(cluster.proxy.port)).replace("/etc/ringhold", str(cluster.folder)))

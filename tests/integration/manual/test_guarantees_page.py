@@ -78,7 +78,7 @@ class Program:
 def program_of_the_page(language, cluster):
     block = re.search(rf"```{language}\n(.*?)```", PAGE, re.DOTALL)[1]
     interpreter, text = (sys.executable, PYTHON) if language == "python" else ("node", JAVASCRIPT)
-    environment = {"NODE_PATH": str(npm.modules(workspace.HARNESS.with_name("applications")))} if language == "js" else {}
+    environment = {"NODE_PATH": str(npm.modules(workspace.APPLICATIONS))} if language == "js" else {}
     (cluster.folder / "program").write_text(text.replace("<block>", block))
     certs = cluster.certs
     command = ["timeout", str(PROGRAM_SECONDS), interpreter, "program", str(cluster.proxy.port), certs.ca, certs.cert("client"), certs.key("client")]

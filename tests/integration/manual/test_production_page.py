@@ -93,7 +93,7 @@ main(async () => {
 
 @case(timeout=240)
 def the_first_user_of_the_manual_can_run_bullmq():
-    folder = workspace.ROOT / "tests" / "integration" / "clients" / "applications"
+    folder = workspace.APPLICATIONS
     environment = {"NODE_PATH": str(npm.modules(folder)), "COMMON": str(folder / "common.cjs")}
     program = workspace.new_folder("queue") / "queue.cjs"
     program.write_text(QUEUE)

@@ -162,7 +162,7 @@ def choices_include_a_compaction_in_every_shard():
 
 @case(timeout=240, alone=True)
 def rows():
-    npm.modules(workspace.ROOT / "tests" / "integration" / "clients" / "applications")
+    npm.modules(workspace.APPLICATIONS)
     about = {"mixed.durable.get_set": "pipelines_per_s", "mixed.idle.d16": "idle_growth", "programs.cache.ioredis": "requests_per_s"}
     document, _ = measured("run", "--rows", ",".join(about), "--quick", "--rounds", 1)
     systems = {row["name"]: row["systems"] for row in document["rows"]}
