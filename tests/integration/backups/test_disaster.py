@@ -165,8 +165,8 @@ def a_tenant_is_restored_while_others_move_in():
             expect_words(refused(node, "restore", archive, "--tenant", "shop", "--abort")["error"], "no such job")
             assert done(node, "import", "--abort", "--tenant", "two")["aborted"] and two.report(1)
             send(source, ("SET", "key", "new"))
-            for _ in range(2):
-                assert done(node, "import", "--finish", "--tenant", "one")["finished"]
+            assert done(node, "import", "--finish", "--tenant", "one")["finished"]
+            expect_words(refused(node, "import", "--finish", "--tenant", "one")["error"], "--tenant one` was finished already")
             one.report()
             assert says(ask(node, "DBSIZE", database=3), "LOADING")
             assert restore.start().report()["keys"] == 60

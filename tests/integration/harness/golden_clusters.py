@@ -25,7 +25,9 @@ class GoldenCluster(ReplicatedCluster):
 
     def _replica(self, name, flags, env):
         own = ["--data-dir", self.directory(name), "--name", name[0]]
-        return dataserver(name, *own, folder=self.folder, certs=self.certs, shard=False, port=PORTS[name], env=env)
+        server = dataserver(name, *own, folder=self.folder, certs=self.certs, shard=False, port=PORTS[name], env=env)
+        server.port = PORTS[name]  # The topology names it before it has started.
+        return server
 
 
 def states_of(level):
