@@ -59,8 +59,11 @@ bool is_protocol_header(std::span<const std::string_view> words) {
 Result<TypedCommand> parse_typed_command(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
-  // The error text is the same as in redis-cli.
-  if (!split_arguments(line, storage, words)) return Error{"Invalid argument(s)"};
+  if (!split_arguments(line, storage, words)) {
+    // Without a better cause, the error text is the same as in redis-cli.
+    const std::string why = describe_bad_name(line.substr(0, line.find(' ')));
+    return Error{why.empty() ? "Invalid argument(s)" : why};
+  }
   if (is_protocol_header(words)) return Error{"this is Redis's protocol: load it with ringhold --pipe"};
   TypedCommand command;
   if (words.size() > 1) {

@@ -95,6 +95,8 @@ Result<std::string> read_value(std::string_view text) {
   if (const std::string_view what = describe_lookalike(value); !what.empty())
     return Error{fmt::format("the value begins with {}", what)};
   if (auto good = check_unquoted(value); !good) return good.error();
+  if (value.find(';') != std::string_view::npos)
+    return Error{"a comment begins with '#', not with ';'. If the value has a semicolon, put it in quotes"};
   // But "[::1]:9443" is an address.
   if (value.starts_with('[') && value.find("]:") == std::string_view::npos)
     return Error{"an option has one value, not a list; write it without [ and ]"};
@@ -113,7 +115,7 @@ Result<std::optional<std::string>> read_lone_name(std::string_view line) {
 Result<std::optional<ConfigEntry>> read_line(std::string_view line) {
   line = trimmed(line);
   if (line.empty() || line.front() == '#') return std::optional<ConfigEntry>();
-  if (line.front() == ';') return Error{"a comment begins with #, not with ;"};
+  if (line.front() == ';') return Error{"a comment begins with '#', not with ';'"};
   if (line.front() == '[') {
     return Error{
         fmt::format("sections are not supported; remove the line {}", printable(without_comment(line)))};

@@ -82,8 +82,9 @@ def utf16_without_a_mark_is_refused(encoding):
         for option, text in (("--password-file", "secret\n"), ("--eval", "return 1\n")):
             result = server.ringhold(option, save(folder, "file", text.encode(encoding)))
             assert result.returncode in (1, 2) and cause in result.stderr, result
-        result = server.ringhold(input="SET a 1\nSET b 2\n".encode(encoding))
-        assert result.returncode == 1 and cause.encode() in result.stderr, result
+        for commands in ("SET a 1\nSET b 2\n", 'SET a "b c"\r\n'):
+            result = server.ringhold(input=commands.encode(encoding))
+            assert result.returncode == 1 and cause.encode() in result.stderr, result
         with server.redis() as client:
             assert client.dbsize() == 0
 
