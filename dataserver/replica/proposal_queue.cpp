@@ -71,8 +71,10 @@ void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client,
     batch.growing_databases.add(command.command.database);
   }
   // One event-loop turn may bring many megabytes. Propose a full batch now, because splitting a larger batch
-  // needs another copy.
-  if (batch.writer.bytes() >= full_batch_bytes()) pump();
+  // needs another copy. But no batch may run ahead here, because the caller may hold references into the
+  // shard's state.
+  const bool is_full = batch.writer.bytes() >= full_batch_bytes();
+  if (is_full && &batch == &queued_.front() && !must_run_ahead(batch)) pump();
   pump_at_turn_end();
 }
 

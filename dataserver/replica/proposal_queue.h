@@ -59,7 +59,7 @@ class ProposalQueue {
   }
 
   // --- adding to the queue ---
-  // Precondition: leads().
+  // Precondition: leads(). It never changes the shard's state.
   void submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
   // Adds an entry that is not a batch. The entry follows all commands that were submitted before it. If
   // `is_barrier` is true, later commands follow the entry. Otherwise they may still join a batch that is

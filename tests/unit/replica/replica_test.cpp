@@ -400,3 +400,20 @@ TEST_CASE("replica: reads still follow a write whose outcome was reported as unk
   CHECK(server.keys() == 1);
   CHECK_FALSE(server.replica().reads_by_log(0, slot_of("n")));
 }
+
+// The caller may be in the middle of a walk over the shard's locks or keys.
+TEST_CASE("replica: submit() executes nothing, even if it fills a batch that runs ahead") {
+  Server server;
+  wait_for_own_level(server);
+  server.wait(std::chrono::seconds(1));
+  const std::string value(limits::entry_payload_bytes, 'v');
+  ByteBuffer arguments;
+  encode_arguments(arguments, std::vector<std::string_view>{"SET", "key", value});
+  Nobody nobody;
+  server.run([&] {
+    server.replica().submit({.command = {.arguments = arguments.view()}, .runs_ahead = true}, nobody, 0);
+    CHECK(server.keys() == 0);
+  });
+  REQUIRE(server.until([&] { return server.keys() == 1; }));
+  server.wait(std::chrono::seconds(1));
+}
