@@ -1,6 +1,5 @@
 """Values of hundreds of megabytes, or millions of items: whole, and nobody else waits for them."""
 
-import functools
 import threading
 import time
 
@@ -70,7 +69,6 @@ def watched(steps):
     """No step may have a long turn. One that holds up the loop does so in every round. A virtual machine also counts as CPU time
     what its host takes, 20 ms now and then at any step: so each step is judged by its best round."""
 
-    @functools.wraps(steps)
     def run():
         rounds = []
         for _ in range(ROUNDS_MAX):
