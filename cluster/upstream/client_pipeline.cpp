@@ -294,6 +294,9 @@ bool Order::orders_messages() {
 bool Order::orders_pushes() {
   return !broken("push-overtakes-write");
 }
+bool Order::orders_databases() {
+  return !broken("write-overtakes-other-slot");
+}
 bool Order::orders_reads() {
   return !broken("write-overtakes-read");
 }

@@ -2,9 +2,10 @@
 // nothing. Order::judge() is asked about every new command, about every command that would share a frame with
 // others (a run), and about every held command when it is released.
 //
-// A client's commands on one slot take effect in the order in which the client sent them. They share one link
-// to each shard, so most commands can be sent immediately. But any command may come back for a retry
-// (next_step.cpp), and no later command must have overtaken it by then. So a command is held in these cases:
+// A client's commands on one slot take effect in the order in which the client sent them. An unsharded
+// database counts as one slot in all these rules. The commands share one link to each shard, so most can be
+// sent immediately. But any command may come back for a retry (next_step.cpp), and no later command must have
+// overtaken it by then. So a command is held in these cases:
 //
 // 1. The route has changed while commands were in flight, or a command has come back. The client sends
 //    nothing until all commands in flight have returned. Then the retries and the held commands are sent in
@@ -25,8 +26,7 @@
 //    retried.
 // 7. The command is a push (kPush), and an earlier write to another slot is unanswered. The worker that
 //    takes the element must be able to read that write. The push is set aside like a message, and so are the
-//    later commands on its slot. Commands on other slots overtake them. An unsharded database counts as one
-//    slot here.
+//    later commands on its slot. Commands on other slots overtake them.
 #pragma once
 
 #include "cluster/upstream/backlog.h"
@@ -120,6 +120,7 @@ class Order {
   static bool orders_messages();
   static bool orders_reads();
   static bool orders_pushes();
+  static bool orders_databases();
 
   // Returns true if the command conflicts with an earlier command, and one of the two uses several links
   // (rule 3).
@@ -171,8 +172,12 @@ class Order {
   bool waits_for_read(const Command& command) const {
     if (backlog_.reads == 0 || !protects_reads()) return false;
     if (wave_ != nullptr) return wave_->unkept_reads.intersects(*command.request);
-    return backlog_.any_of([slots = command.slots()](const UpstreamRequest& other) {
-      return other.has_left() && other.has_reads() && other.uses_any_of(slots, /*only_reads=*/true);
+    const Database database = database_of(command.slot);
+    const bool is_one_slot = database.is_whole() && orders_databases();
+    return backlog_.any_of([&, slots = command.slots()](const UpstreamRequest& other) {
+      const bool is_any = is_one_slot && other.context.database == database;
+      return other.has_left() && other.has_reads() &&
+             other.uses_any_of(is_any ? SlotSpan() : slots, /*only_reads=*/true);
     });
   }
 

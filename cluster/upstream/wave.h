@@ -12,24 +12,22 @@
 
 namespace ringhold {
 
-// A set of slots, stored as a bitmap. Slots of different databases may share a bit, so intersects() may
-// wrongly return true. That is harmless: it only makes a shard store a read's reply, or delays a write.
+// A set of slots, stored as a bitmap. An unsharded database counts as one slot.
 class SlotMask {
  public:
   void add(SlotSpan slots) {
     has_any_ = true;
     if (slots.empty()) bits_.set();
-    for (const Slot slot : slots) bits_[slot.value % kSlotCount] = true;
+    for (const Slot slot : slots) bits_[unit_of(slot)] = true;
   }
   bool intersects(const UpstreamRequest& request) const {
     if (!has_any_) return false;
     const SlotSpan slots = request.slots();
-    return slots.empty() ||
-           std::ranges::any_of(slots, [this](Slot slot) { return bits_[slot.value % kSlotCount]; });
+    return slots.empty() || std::ranges::any_of(slots, [this](Slot slot) { return bits_[unit_of(slot)]; });
   }
 
  private:
-  std::bitset<kSlotCount> bits_;
+  std::bitset<kUnitCount> bits_;
   bool has_any_ = false;
 };
 

@@ -132,7 +132,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       /*is_followed=*/true,
       runs_scripts(row) || is_chained || may_stop_halfway(row, call.args),
       estimate_growth(call),
-      call.noloop_client};
+      call.noloop_client,
+      row.is_read_only()};
   if (has_client_stamp(call)) {
     command.command.session_kind = SessionKind::kClient;
     if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;

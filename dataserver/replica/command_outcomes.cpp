@@ -12,7 +12,10 @@ constexpr std::size_t kLargeTextBytes = 64 * limits::kKiB;
 
 void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_view text,
                           const Stamp& stamp) {
-  if (pending.counted) unfinished_writes_.end(pending.sender, *pending.counted);
+  if (pending.counted) {
+    pending.is_read ? unfinished_writes_.end_read(pending.sender, *pending.counted)
+                    : unfinished_writes_.end(pending.sender, *pending.counted);
+  }
   pending.counted.reset();
   ReplicaClient* client = std::exchange(pending.client, nullptr);
   if (client == nullptr) return;

@@ -54,7 +54,7 @@ class ReplicaClient {
 
 struct ReplicaCommand {
   BatchCommand command;
-  // Identifies the client. The commands of one sender on one slot keep their order.
+  // Identifies the client. Its reads follow its writes: see Replica::reads_by_log.
   std::uint64_t sender = 0;
   // The slot of the command's keys. If it is nullopt, the slots are computed from the arguments.
   std::optional<Slot> slot;
@@ -67,6 +67,8 @@ struct ReplicaCommand {
   Growth growth = {};
   // The client that must not get tracking invalidations for this write. See Call::noloop_client.
   std::uint64_t noloop_client = 0;
+  // True if the command is a read, which is in the log only to have a place among the writes.
+  bool is_read = false;
 };
 
 // A command that has been accepted, without its arguments.
@@ -83,6 +85,7 @@ struct PendingCommand {
   std::optional<TouchedSlots> counted;
   // The client that must not get tracking invalidations for this write.
   std::uint64_t noloop_client = 0;
+  bool is_read = false;
 };
 
 class CommandOutcomes {
@@ -97,11 +100,16 @@ class CommandOutcomes {
 
   // Starts tracking a command. The caller keeps the result, and later passes it to end().
   PendingCommand begin(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
-    PendingCommand pending{&client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client};
+    PendingCommand pending{
+        &client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client, command.is_read};
     if (command.is_followed) {
       pending.counted = command.slot ? TouchedSlots::one(*command.slot)
                                      : TouchedSlots::of(command.command.arguments, command.command.database);
-      unfinished_writes_.begin(command.sender, *pending.counted);
+      if (!command.is_read) {
+        unfinished_writes_.begin(command.sender, *pending.counted);
+      } else if (!unfinished_writes_.begin_read(command.sender, *pending.counted)) {
+        pending.counted.reset();
+      }
     }
     return pending;
   }

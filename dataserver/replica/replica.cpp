@@ -56,9 +56,11 @@ bool Replica::may_read(MonoTime fresh_now) const {
   return driver_.lease_holds(broken("lease-by-cached-clock") ? world_.clock.turn_time() : fresh_now);
 }
 
-bool Replica::reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const {
+bool Replica::reads_by_log(std::uint64_t sender, std::optional<Slot> slot, bool follows_other_slots) const {
+  const bool is_any = follows_other_slots && !broken("read-overtakes-other-slot");
   return state_.is_ahead_at(slot) || outcomes_.writes().concern(kAllSenders, slot) ||
-         (!broken("read-overtakes-write") && outcomes_.writes().concern(sender, slot));
+         (!broken("read-overtakes-write") &&
+          outcomes_.writes().concern(sender, is_any ? std::nullopt : slot));
 }
 
 void Replica::confirm_reads(std::function<void(bool)> done) {

@@ -4,7 +4,7 @@
 //
 // Only the leader proposes writes. Reads are served from the store directly if may_read() allows it. A read
 // goes through the log like a write if its place among the writes matters: when an earlier write of the same
-// client to the same slot is not applied yet, and when a key has expired by the clock but not yet by the log.
+// client is not applied yet, and when a key has expired by the clock but not yet by the log.
 //
 // Owned by the data server, on its loop. Clients get the outcome of each command once (on_end), in a later
 // callback than the one that submitted it; a client that is destroyed calls forget() first.
@@ -169,8 +169,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // Confirms reads by asking a majority, if may_read() is false. `done` may be called at once; with false if
   // this replica does not lead.
   void confirm_reads(std::function<void(bool)> done);
-  // Whether a read by `sender` must be submitted like a write (see above).
-  bool reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const;
+  // Whether a read by `sender` must be submitted like a write (see above). With `follows_other_slots`, the
+  // sender's writes to any slot count, and otherwise only those to `slot`.
+  bool reads_by_log(std::uint64_t sender, std::optional<Slot> slot, bool follows_other_slots = false) const;
   // Whether writes to the slot are not applied yet.
   bool writes_to(Slot slot) const { return outcomes_.writes().has(slot); }
   bool has_unapplied_commands() const { return queue_.has_batch(); }

@@ -28,7 +28,7 @@ struct Call {
   Database database;
   RespVersion resp = RespVersion::k2;
   const Stamp* stamp = &kUnstamped;
-  // Identifies the client. The commands of one sender on one slot keep their order.
+  // Identifies the client. Its reads follow its writes: see LocalShard::follows_write.
   std::uint64_t sender = 0;
   // `args` in the encoding of the log, or empty if they have not been encoded yet.
   std::string_view encoded;

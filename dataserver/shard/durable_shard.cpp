@@ -215,7 +215,7 @@ bool DurableShard::needs_log(const Call& call) {
   // A read that is too new for the log's level is refused like a write. Otherwise the read would succeed only
   // when it happens not to need the log.
   if (!row.is_read_only() || is_in_chain(call.stamp->sharing) ||
-      needs_level_above(log_level(), row, call.args) || replica_->reads_by_log(call.sender, call.slot))
+      needs_level_above(log_level(), row, call.args) || follows_write(call.sender, call.slot))
     return true;
   if (store_.lasting_keys() == store_.size()) return false;
   const UnixMs logged = replica_->log_time();

@@ -72,7 +72,10 @@ class DurableShard final : public LocalShard {
   bool deduplicates() const override { return true; }
 
   bool follows_write(std::uint64_t sender, std::optional<Slot> slot) const override {
-    return replica_ != nullptr && replica_->reads_by_log(sender, slot);
+    // If the whole database is here, a client's commands keep their order across its slots.
+    const bool has_database =
+        placement_.ownership().count() == kSlotCount || (slot && database_of(*slot).is_whole());
+    return replica_ != nullptr && replica_->reads_by_log(sender, slot, has_database);
   }
   bool may_read(MonoTime fresh_now) const override { return !leads() || replica_->may_read(fresh_now); }
   void confirm_reads(const std::function<void(bool)>& done) override { replica_->confirm_reads(done); }

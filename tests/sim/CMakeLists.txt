@@ -39,7 +39,7 @@ ringhold_library(rh_sim_scenario
     scenario/administrator.cpp scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp scenario/long_commands.cpp
     scenario/everything.cpp scenario/ownership_log.cpp scenario/plan.cpp scenario/replica_audit.cpp scenario/run.cpp scenario/run_checks.cpp scenario/script_drill.cpp scenario/store_life.cpp scenario/store_load.cpp scenario/team.cpp
     scenario/chaos_addresses.cpp scenario/chaos_leaders.cpp scenario/drain.cpp scenario/end_watch.cpp scenario/lost_reply_drill.cpp scenario/traffic.cpp scenario/zone_drill.cpp scenario/zones.cpp
-    scenario/deposed_leader_drill.cpp scenario/drill_stage.cpp scenario/late_copy_drill.cpp scenario/leaving_worker_drill.cpp scenario/pause_drill.cpp scenario/retry_drill.cpp scenario/rollback_drill.cpp
+    scenario/deposed_leader_drill.cpp scenario/drill_stage.cpp scenario/late_copy_drill.cpp scenario/leaving_worker_drill.cpp scenario/order_drill.cpp scenario/pause_drill.cpp scenario/retry_drill.cpp scenario/rollback_drill.cpp
   LINKS rh_sim_traffic rh_sim_everything rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_local_network rh_topology
   CODE cold)
 

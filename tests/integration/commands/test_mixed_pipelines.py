@@ -18,6 +18,8 @@ MIXES = {
     "GET and INCR of one key": (0, lambda i: [("GET", "n"), ("INCR", "n")]),
     "SET and PUBLISH": (0, lambda i: [("SET", f"k{i}", i), ("PUBLISH", "news", i)]),
     "MGET and SET": (0, lambda i: [("MGET", f"k{i}", f"k{i + 1}"), ("SET", f"k{i}", i)]),
+    "GET and SET of other keys": (1, lambda i: [("GET", f"k{i}"), ("SET", f"other{i}", i)]),
+    "SET and GET of other keys": (1, lambda i: [("SET", f"other{i}", i), ("GET", f"k{i}")]),
     "a script and GET": (1, lambda i: [("EVAL", SCRIPT, 1, f"n{i}"), ("GET", f"k{i}")]),
     "a read-only script and SET": (1, lambda i: [("EVAL_RO", "return redis.call('GET', KEYS[1])", 1, "k"), ("SET", "k", i)]),
 }
@@ -52,6 +54,20 @@ def cost_few_commits(is_direct):
                 fewest = min(commits() for _ in range(10))
                 note(f"{name}: {fewest}")
                 expect_limit(1 <= fewest <= 2, f"{name}: {fewest} commits")
+
+
+@case(timeout=60, variants={"read": "EXISTS", "write_that_changes_nothing": "DEL"})
+def keep_their_order_across_the_keys_of_one_shard(look):
+    """Each of two clients sets its own key and then looks at the other's. At least one of them must find it."""
+    with ReplicatedCluster(1, 1) as cluster:
+        for node, database in ((cluster.proxy, 1), (cluster.proxy, 0), (cluster.leader(), 2)):
+            with node.connect() as one, node.connect() as other:
+                assert [client.command("SELECT", database) for client in (one, other)] == ["OK", "OK"]
+                for i in range(100):
+                    one.send(encode("SET", f"one{i}", 1) + encode(look, f"other{i}"))
+                    other.send(encode("SET", f"other{i}", 1) + encode(look, f"one{i}"))
+                    assert (one.reply(), other.reply()) == ("OK", "OK")
+                    assert one.reply() + other.reply() > 0, (database, i)
 
 
 @case()

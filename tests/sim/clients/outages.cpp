@@ -19,6 +19,7 @@
 #include "tests/sim/scenario/deposed_leader_drill.h"
 #include "tests/sim/scenario/late_copy_drill.h"
 #include "tests/sim/scenario/leaving_worker_drill.h"
+#include "tests/sim/scenario/order_drill.h"
 #include "tests/sim/scenario/pause_drill.h"
 #include "tests/sim/scenario/retry_drill.h"
 
@@ -401,7 +402,8 @@ class OutageDrill {
       run_late_copy_drill(world, cluster, site_.editor());
     };
     const std::function<void(SimWorld&, SimCluster&)> drills[] = {
-        run_leaving_worker_drill, run_retry_drill, run_deposed_leader_drill, run_pause_drill, run_late_copy};
+        run_leaving_worker_drill, run_retry_drill, run_deposed_leader_drill,
+        run_pause_drill,          run_late_copy,   run_order_drill};
     for (const auto& drill : drills) {
       site_.run_for_ms(1000, 1000);
       site_.settle();

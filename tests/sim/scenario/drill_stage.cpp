@@ -76,4 +76,15 @@ void DrillStage::abort(RespClient& client) {
   world_.run_on(loop_, [&] { client.stream->abort(); });
 }
 
+void DrillStage::stall_replies() {
+  for (const SimServer& server : cluster_.servers()) world_.fabric().stall(*server.process, *proxy().process);
+}
+
+void DrillStage::lose_replies() {
+  run_for_ms(rng_.between(kTravelMs, 100));
+  for (const SimServer& server : cluster_.servers())
+    world_.fabric().cut(*server.process, *proxy().process, 100);
+  world_.fabric().unstall_all();
+}
+
 }  // namespace ringhold::sim

@@ -17,6 +17,8 @@ class DrillStage {
  public:
   using Command = std::vector<std::string>;
   static constexpr std::chrono::seconds kReplyTime{10};
+  // Long enough for a command to reach its shard and be committed.
+  static constexpr std::int64_t kTravelMs = 20;
 
   // The clients run in a new process. `purpose` names the stream of random numbers.
   DrillStage(SimWorld& world, SimCluster& cluster, const ProcessOptions& process, const std::string& purpose);
@@ -40,6 +42,9 @@ class DrillStage {
   std::string ask(RespClient& client, const Command& command);
   std::string await_reply(const RespClient& client, std::size_t index);
   void abort(RespClient& client);
+  // Holds back all that the data servers send to proxy(). After a moment, lose_replies() breaks those links.
+  void stall_replies();
+  void lose_replies();
   void run_for_ms(std::int64_t ms) { world_.run_for(std::chrono::milliseconds(ms)); }
 
  private:

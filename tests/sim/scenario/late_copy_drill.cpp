@@ -30,14 +30,14 @@ enum class WayToAnswer : std::uint8_t {
 };
 
 QueueCommands draw_commands(SimRng& rng, const std::string& queue, int timeout_seconds) {
-  const std::string seconds = std::to_string(timeout_seconds);
+  const std::string timeout = std::to_string(timeout_seconds);
   const std::string ms = std::to_string(timeout_seconds * 1000);
   const std::vector<QueueCommands> all = {
-      {{"BRPOP", queue, seconds}, {"LPUSH", queue, "job"}, {"RPOP", queue}},
-      {{"BLMOVE", queue, queue + "working", "LEFT", "LEFT", seconds},
+      {{"BRPOP", queue, timeout}, {"LPUSH", queue, "job"}, {"RPOP", queue}},
+      {{"BLMOVE", queue, queue + "working", "LEFT", "LEFT", timeout},
        {"LPUSH", queue, "job"},
        {"RPOP", queue}},
-      {{"BZPOPMIN", queue, seconds}, {"ZADD", queue, "1", "job"}, {"ZPOPMIN", queue}},
+      {{"BZPOPMIN", queue, timeout}, {"ZADD", queue, "1", "job"}, {"ZPOPMIN", queue}},
       {{"XREADGROUP", "GROUP", "group", "worker", "BLOCK", ms, "STREAMS", queue, ">"},
        {"XADD", queue, "*", "name", "job"},
        {"XREADGROUP", "GROUP", "group", "other", "STREAMS", queue, ">"}}};

@@ -25,15 +25,15 @@ class RetryDrill {
     const std::string queue = stage_.draw_key();
     RespClient& client = stage_.connect(stage_.proxy().address);
     stage_.ask(client, {"RPUSH", queue, "job"});
-    stall_replies();
+    stage_.stall_replies();
     stage_.send(client, {"RPOP", queue});
-    lose_replies();
+    stage_.lose_replies();
     expect(client, 1, "$3\r\njob\r\n", "a pop");
 
     const auto increments = static_cast<std::size_t>(stage_.rng().between(4, 20));
-    stall_replies();
+    stage_.stall_replies();
     stage_.send_together(client, std::vector<DrillStage::Command>(increments, {"INCR", queue + "count"}));
-    lose_replies();
+    stage_.lose_replies();
     for (std::size_t count = 1; count <= increments; ++count)
       expect(client, 1 + count, fmt::format(":{}\r\n", count), "an increment");
   }
@@ -45,7 +45,7 @@ class RetryDrill {
     const std::size_t length = limits::kept_read_bytes_max + 1;
     RespClient& client = stage_.connect(stage_.proxy().address);
     stage_.ask(client, {"EXISTS", key});
-    stall_replies();
+    stage_.stall_replies();
     stage_.send_together(
         client,
         {{"GET", key}, {"SETRANGE", key, std::to_string(length - 1), "x"}, {"GET", key}, {"DEL", key}});
@@ -53,9 +53,9 @@ class RetryDrill {
     for (const SimServer& server : cluster_.servers()) world_.fabric().stall(proxy(), *server.process);
     for (const SimServer& server : cluster_.servers()) world_.fabric().unstall(*server.process, proxy());
     stage_.run_for_ms(kTravelMs);
-    stall_replies();
+    stage_.stall_replies();
     for (const SimServer& server : cluster_.servers()) world_.fabric().unstall(proxy(), *server.process);
-    lose_replies();
+    stage_.lose_replies();
     expect(client, 3, fmt::format("${}\r\n", length), "a read before a deletion");
     expect(client, 4, ":1\r\n", "a deletion");
   }
@@ -66,9 +66,9 @@ class RetryDrill {
     RespClient& publisher = stage_.connect(stage_.proxy().address);
     stage_.ask(subscriber, {"SUBSCRIBE", channel});
     stage_.ask(publisher, {"PUBLISH", channel, "first"});  // opens the link
-    stall_replies();
+    stage_.stall_replies();
     stage_.send(publisher, {"PUBLISH", channel, "second"});
-    lose_replies();
+    stage_.lose_replies();
     stage_.await_reply(publisher, 1);
     stage_.run_for_ms(kTravelMs);
     const auto is_second = [](const std::string& message) { return message.ends_with("second\r\n"); };
@@ -77,18 +77,9 @@ class RetryDrill {
   }
 
  private:
-  static constexpr std::int64_t kTravelMs = 20;
+  static constexpr std::int64_t kTravelMs = DrillStage::kTravelMs;
 
   const SimProcess& proxy() const { return *stage_.proxy().process; }
-
-  void stall_replies() {
-    for (const SimServer& server : cluster_.servers()) world_.fabric().stall(*server.process, proxy());
-  }
-  void lose_replies() {
-    stage_.run_for_ms(stage_.rng().between(kTravelMs, 100));
-    for (const SimServer& server : cluster_.servers()) world_.fabric().cut(*server.process, proxy(), 100);
-    world_.fabric().unstall_all();
-  }
 
   void expect(const RespClient& client, std::size_t index, const std::string& start, const char* what) {
     if (!world_.violations().empty()) return;

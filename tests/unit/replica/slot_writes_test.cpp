@@ -41,6 +41,26 @@ TEST_CASE("slot writes: a read of several slots comes behind all writes of its o
   CHECK_FALSE(writes.concern(1, std::nullopt));
 }
 
+TEST_CASE("slot writes: a read in the log holds up later reads only while a write may change its reply") {
+  SlotWrites writes;
+  CHECK_FALSE(writes.begin_read(1, kFive));
+  CHECK_FALSE(writes.concern(1, std::nullopt));
+  writes.begin(2, kFive);
+  REQUIRE(writes.begin_read(1, kFive));
+  writes.end(2, kFive);
+  CHECK(writes.concern(1, Slot{5}));
+  CHECK_FALSE(writes.has(Slot{5}));
+  CHECK_FALSE(writes.begin_read(1, kFive));
+  writes.end_read(1, kFive);
+  CHECK_FALSE(writes.concern(1, std::nullopt));
+}
+
+TEST_CASE("slot writes: a reader does not wait for a writer that shares its counter") {
+  SlotWrites writes;
+  writes.begin(1, kFive);
+  CHECK_FALSE(writes.concern(4097, std::nullopt));
+}
+
 TEST_CASE("slot writes: one to several slots concerns those, however often it names them") {
   SlotWrites writes;
   const TouchedSlots several = TouchedSlots::several({Slot{5}, Slot{9}, Slot{5}});
