@@ -75,6 +75,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(kMalformedTurn)});
     return deliver_outcomes_soon();
   }
+  record_read_attempt(store_, command, held.database, shard_.log_time());
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
   const CommandRow& row = *command.row;

@@ -16,10 +16,10 @@ namespace ringhold {
 
 namespace {
 
-const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
+StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
   const Place place = store.find(key, now, Use::kInspect);
   return place && place.entry->type() == ValueType::kStream
-             ? static_cast<const StreamValue*>(place.entry->collection())
+             ? static_cast<StreamValue*>(place.entry->collection())
              : nullptr;
 }
 
@@ -77,6 +77,17 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
   return std::string(encoded_arguments(known).view());
 }
 
+void record_read_attempt(Store& store, const WaitingCommand& command, Database database, UnixMs now) {
+  if (command.row->id != CommandId::kXreadgroupWait) return;
+  const Result<StreamRead> read = parse_stream_read(command.args, ReadingAs::kConsumer);
+  if (!read) return;
+  for (const std::string_view key : read->keys) {
+    StreamValue* stream = stream_at(store, store.hash(key, database), now);
+    if (StreamGroup* group = stream != nullptr ? stream->group(*read->group) : nullptr)
+      group->record_attempt(read->consumer, now);
+  }
+}
+
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
   const StreamValue* stream = stream_at(store, key, now);
   return stream == nullptr ? 0 : stream->size() - stream->entries().count_through(after);
@@ -94,13 +105,11 @@ GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view 
 std::optional<std::int64_t> ms_until_claim(Store& store, const QueueName& group, std::int64_t idle_ms,
                                            UnixMs now) {
   const HashedKey key = store.hash(group.key.name, group.key.database);
-  const Place place = store.find(key, now, Use::kInspect);
-  if (!place || place.entry->type() != ValueType::kStream) return std::nullopt;
-  auto& stream = static_cast<StreamValue&>(*place.entry->collection());
-  StreamGroup* found = stream.group(group.group);
+  StreamValue* stream = stream_at(store, key, now);
+  StreamGroup* found = stream != nullptr ? stream->group(group.group) : nullptr;
   if (found == nullptr) return std::nullopt;
-  streams::prepare_claims(store, key, stream, *found);
-  const std::optional<PendingEntry> longest = stream.longest_idle(*found);
+  streams::prepare_claims(store, key, *stream, *found);
+  const std::optional<PendingEntry> longest = stream->longest_idle(*found);
   if (!longest) return std::nullopt;
   return longest->is_idle_for(idle_ms, now) ? 0 : idle_ms - std::max<UnixMs>(now - longest->delivered_at, 0);
 }

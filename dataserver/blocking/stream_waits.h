@@ -11,6 +11,7 @@
 
 #include "common/base/database.h"
 #include "common/command/command_table.h"
+#include "common/command/offers.h"
 #include "common/types/stream_id.h"
 #include "dataserver/blocking/wait_queues.h"
 #include "dataserver/store/store.h"
@@ -27,6 +28,10 @@ StreamId reads_after(std::string_view id);
 // After a failover, `$` would mean a different ID. Returns an empty string if the command has no `$`.
 std::string with_last_ids(Store& store, const CommandRow& row, std::span<const std::string_view> args,
                           Database database, UnixMs now);
+
+// If the command is an XREADGROUP, records that its consumer is alive. A command that waits in vain never
+// reaches its handler.
+void record_read_attempt(Store& store, const WaitingCommand& command, Database database, UnixMs now);
 
 // For each stream with waiting clients, the number of new entries that are on their way through the log.
 using IncomingEntries = std::map<NamedKey, std::size_t>;

@@ -135,7 +135,9 @@ class Claim {
  public:
   Claim(CommandContext& context, const ClaimOptions& options, CountedHeap& heap, const StreamValue& stream,
         StreamGroup& group)
-      : context_(context), options_(options), heap_(heap), stream_(stream), group_(group) {}
+      : context_(context), options_(options), heap_(heap), stream_(stream), group_(group) {
+    group.record_attempt(context.args[3], context.now);
+  }
 
   // False: there is no such entry any more, and so it is not pending either.
   bool exists(const StreamId& id) {

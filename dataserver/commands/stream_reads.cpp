@@ -176,6 +176,7 @@ bool add_group_part(CommandContext& context, const StreamRead& arguments, std::s
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
   if (part.group == nullptr) return fail(context, no_group_to_read_error(key, *arguments.group));
+  part.group->record_attempt(arguments.consumer, context.now);
   if (id == "$") {
     return fail(
         context,

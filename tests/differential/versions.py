@@ -34,7 +34,7 @@ class Redis70(Version):
     """What Redis has changed since is compared with 7.4."""
 
     # Exempt by docs/redis-compatibility.md: "answers as Redis 7.4"
-    _PROGRESS = re.compile(rb"(\nentries-read|\nlag)\r\n[^\r]+")
+    _PROGRESS = re.compile(rb"(\nentries-read|\nlag|\nidle|\nseen-time)\r\n[^\r]+")
 
     def as_compared(self, args, reply):
         return self._PROGRESS.sub(rb"\1\r\n_", reply) if args[0].upper() == b"XINFO" else reply
@@ -48,9 +48,9 @@ class Redis74(Version):
     _WITH_SCORES = (b"Z", b"BZ", b"GEO", b"EVAL", b"FCALL", b"EXEC")
     _NUMBER = re.compile(rb"(?:^|(?<=\r\n))(\$\d+\r\n|,)(-?(?:\d+\.\d+(?:e[-+]\d+)?|\d+e[-+]\d+|\d{17,}|nan))(?=\r\n)")
     # Exempt by docs/redis-compatibility.md: "XINFO CONSUMERS has no field inactive, and XINFO STREAM FULL has no field active-time."
-    # Exempt by docs/redis-compatibility.md: "idle and seen-time refer to the last successful read."
     _CONSUMER = re.compile(
-        rb"[*%]\d+\r\n(\$4\r\nname\r\n\$\d+\r\n[^\r]*\r\n)(\$7\r\npending\r\n:\d+\r\n)?(?:\$\d+\r\n(?:idle|inactive|\w+-time)\r\n:-?\d+\r\n)+"
+        rb"[*%]\d+\r\n(\$4\r\nname\r\n\$\d+\r\n[^\r]*\r\n)(\$7\r\npending\r\n:\d+\r\n)?(\$\d+\r\n(?:idle|seen-time)\r\n:\d+\r\n)"
+        rb"(?:\$\d+\r\n(?:inactive|active-time)\r\n:-?\d+\r\n)?"
     )
     # Exempt by docs/redis-compatibility.md: "OBJECT ENCODING follows 7.0's rules, and never says listpack for a set or a list."
     _ENCODING = re.compile(rb"\$\d\r\n(?:listpack|intset|quicklist|hashtable|skiplist)\r\n")
@@ -101,7 +101,7 @@ class Redis74(Version):
     def as_compared(self, args, reply):
         name = args[0].upper()
         if name == b"XINFO":
-            return self._CONSUMER.sub(lambda found: (b"*4\r\n" if found[2] else b"*6\r\n") + found[1] + (found[2] or b""), reply)
+            return self._CONSUMER.sub(lambda found: (b"*6\r\n" if found[2] else b"*8\r\n") + b"".join(found.groups(b"")), reply)
         return self._NUMBER.sub(self._shortest, reply) if name.startswith(self._WITH_SCORES) else reply
 
     @staticmethod

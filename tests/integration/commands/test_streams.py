@@ -351,3 +351,29 @@ def stream_that_is_named_twice_counts_each_delivery_once(variant):
             pending = client.command("XPENDING", "stream", GROUP, "-", "+", "9")
             assert [count for *_, count in pending] == deliveries, pending
             cluster.leader().kill()
+
+
+ATTEMPTS = {
+    "poll": ("XREADGROUP", "GROUP", GROUP, "poll", "STREAMS", "orders", ">"),
+    "wait": ("XREADGROUP", "GROUP", GROUP, "wait", "BLOCK", 1, "STREAMS", "orders", ">"),
+    "wait_twice": ("XREADGROUP", "GROUP", GROUP, "wait_twice", "BLOCK", 1, "STREAMS", "refunds", "orders", ">", ">"),
+    "claim": ("XCLAIM", "orders", GROUP, "claim", 0, "1-1"),
+    "autoclaim": ("XAUTOCLAIM", "orders", GROUP, "autoclaim", 0, "0"),
+}
+
+
+@case(variants={"cache": lambda: Cluster(2), "durable": lambda: ReplicatedCluster(1, 2)})
+def a_consumer_that_finds_nothing_is_not_idle(make):
+    with make() as cluster, cluster.proxy.connect() as client:
+        def idle_times():
+            return {one[1].decode(): one[5] for one in client.command("XINFO", "CONSUMERS", "orders", GROUP)}
+
+        for stream in ("orders", "refunds"):
+            assert client.command("XGROUP", "CREATE", stream, GROUP, "$", "MKSTREAM") == "OK"
+        for name in (*ATTEMPTS, "dead"):
+            assert client.command("XGROUP", "CREATECONSUMER", "orders", GROUP, name) == 1
+        eventually(lambda: idle_times()["dead"] >= 200, "time passes")
+        for words in ATTEMPTS.values():
+            assert not isinstance(client.command(*words), Exception), words
+        idle = idle_times()
+        assert [name for name in ATTEMPTS if idle[name] > idle["dead"] - 200] == [], idle

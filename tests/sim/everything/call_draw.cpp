@@ -133,8 +133,10 @@ bool CallDraw::suits(const CommandRow& row, Inside inside) const {
   if (is_in_script && row.has(kNoScript)) return false;
   if (inside == Inside::kReadOnlyScript && !row.is_read_only()) return false;
   // As in Redis, DBSIZE counts expired keys until they are removed, which each replica does in its own time.
-  const bool differs_by_replica =
-      shows_layout(row) || row.id == CommandId::kDbsize || row.rewrite == "DBSIZE";
+  // Each replica also has its own microseconds, and its own times of the consumers' last attempts.
+  const bool differs_by_replica = shows_layout(row) || row.id == CommandId::kDbsize ||
+                                  row.rewrite == "DBSIZE" || row.id == CommandId::kTime ||
+                                  row.id == CommandId::kXinfoStream;
   if (inside == Inside::kTransaction && differs_by_replica && !options_.reads_layout_in_transactions)
     return false;
   if (row.routing != Routing::kScatter) return true;

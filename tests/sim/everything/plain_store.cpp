@@ -18,21 +18,6 @@ namespace {
 // No client of the scenario selects it.
 constexpr Database kScratchDatabase{15};
 
-// The layouts are in dataserver/backup/stream_items.h.
-std::string without_times(std::string_view item) {
-  const int numbers_before_time = item.front() == 'c' ? 1 : item.front() == 'p' ? 3 : 0;
-  if (numbers_before_time == 0) return std::string(item);
-  std::size_t at = 1;
-  const auto skip_varint = [&] {
-    while ((static_cast<unsigned char>(item[at++]) & 0x80U) != 0) {
-    }
-  };
-  for (int i = 0; i < numbers_before_time; ++i) skip_varint();
-  std::string kept(item.substr(0, at));
-  skip_varint();
-  return kept.append(item.substr(at));
-}
-
 // Of the deadlines of fields, it has which fields have one, and the first if the key has no earlier one.
 KeyContent content_of_entry(const Entry& entry, UnixMs now) {
   UnixMs deadline = entry.deadline();

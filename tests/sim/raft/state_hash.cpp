@@ -20,6 +20,21 @@ std::uint64_t hash(std::string_view bytes, std::uint64_t seed) {
 
 }  // namespace
 
+// The layouts are in dataserver/backup/stream_items.h.
+std::string without_times(std::string_view item) {
+  const int numbers_before_time = item.front() == 'c' ? 1 : item.front() == 'p' ? 3 : 0;
+  if (numbers_before_time == 0) return std::string(item);
+  std::size_t at = 1;
+  const auto skip_varint = [&] {
+    while ((static_cast<unsigned char>(item[at++]) & 0x80U) != 0) {
+    }
+  };
+  for (int i = 0; i < numbers_before_time; ++i) skip_varint();
+  std::string kept(item.substr(0, at));
+  skip_varint();
+  return kept.append(item.substr(at));
+}
+
 // Members of sets, and pairs of hashes and sorted sets, come in an order of the layout's: their hashes are
 // added up.
 std::uint64_t hash_of_entry(const Entry& entry, UnixMs now) {
@@ -35,6 +50,9 @@ std::uint64_t hash_of_entry(const Entry& entry, UnixMs now) {
           first = count++ % 2 == 0 ? hash(item, 1) : (items += hash(item, first));
         } else if (type_row(type).is_unordered) {
           items += hash(item, 1);
+        } else if (type == ValueType::kStream && item.starts_with('c')) {
+          // Exempt by docs/redis-compatibility.md: "Only the leader knows of the reads that found nothing"
+          items = hash(without_times(item), items + 1);
         } else {
           items = hash(item, items + 1);
         }

@@ -12,6 +12,9 @@
 
 namespace ringhold::sim {
 
+// Returns an item of a stream without the time of its consumer or pending entry.
+std::string without_times(std::string_view item);
+
 std::uint64_t hash_of_entry(const Entry& entry, UnixMs now);
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time);
 

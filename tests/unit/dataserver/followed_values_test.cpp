@@ -110,6 +110,9 @@ TEST_CASE("followed values: what arrives is what there is, whatever is done to i
       if (seed >= 8 && hand.random() % 40 == 0) run_one_of(kReplacingCommands, hand, kNow + round);
       if (round % 150 == 149) reload_arrivals(hand);
     }
+    // A read that finds nothing is no edit, so each consumer reads once more.
+    for (int i = 0; i < 9; ++i)
+      run(hand.source, fmt::format("XREADGROUP GROUP g{} c{} STREAMS stream 0", i / 3, i % 3), 1, kNow + 400);
     hand.finish(copy);
     CHECK(contents_of(hand.target, hand.slots) == contents_of(hand.source, hand.slots));
     CHECK(hand.target.recount_bytes() == hand.target.used_bytes());

@@ -85,6 +85,10 @@ void StreamGroup::set_seen_at(std::uint32_t consumer, UnixMs now) {
   record({ValueEdit::kConsumerSeen, {consumer, static_cast<std::uint64_t>(now)}});
 }
 
+void StreamGroup::record_attempt(std::string_view consumer, UnixMs now) {
+  if (const auto found = consumers_.find(consumer); found != consumers_.end()) found->second.seen_at = now;
+}
+
 void StreamGroup::remove_consumer(CountedHeap& heap, std::string_view name) {
   record({ValueEdit::kRemoveConsumer, {}, {}, name});
   const auto found = consumers_.find(name);

@@ -75,6 +75,9 @@ class StreamGroup {
                                      std::uint32_t number);
   // Precondition: has_consumer(consumer)
   void set_seen_at(std::uint32_t consumer, UnixMs now);
+  // Records that the consumer, if it exists, has asked for entries. As in Redis, that is no change of the
+  // stream, so it needs no commit, and other replicas do not learn of it. No write may depend on that time.
+  void record_attempt(std::string_view consumer, UnixMs now);
   // What it has not acknowledged goes with it.
   void remove_consumer(CountedHeap& heap, std::string_view name);
   bool has_consumer(std::uint32_t number) const { return by_number_.contains(number); }
