@@ -254,8 +254,9 @@ void ClusterClient::abandon_blocked_command() {
 
 void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                               SubscriptionHandler& handler) {
+  const Database hidden = client_.first_database == kOneRedis ? Database() : kOneRedis;
   if (subscriptions_ == nullptr)
-    subscriptions_ = std::make_unique<RemoteSubscriptions>(router_, client_.id, handler);
+    subscriptions_ = std::make_unique<RemoteSubscriptions>(router_, client_.id, handler, hidden);
   const auto begin = [this, id, kind, name = std::string(name)] {
     subscriptions_->begin(id, kind, name, client_.tenant_id, client_.channel_database());
   };

@@ -54,7 +54,8 @@ void RemoteSubscriptions::subscribe_at(std::uint64_t id, Subscription& subscript
   std::uint64_t& tag = subscription.tags[shard];
   if (tag == 0) subscription.unanswered_tags.insert(tag = ++next_tag_);
   id_by_tag_[tag] = id;
-  const char kind[] = {static_cast<char>(subscription.kind), '\0'};
+  std::string kind(1, static_cast<char>(subscription.kind));
+  if (hidden_ && subscription.is_everywhere) kind += std::to_string(hidden_->number);
   const std::string name = subscription.name;
   const CommandRow& row =
       command_row(subscription.is_everywhere ? CommandId::kListenEverywhere : CommandId::kListen);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,9 +22,11 @@ namespace ringhold {
 
 class RemoteSubscriptions final : private ReplySink {
  public:
-  // `router` and `handler` outlive this object.
-  RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
-      : router_(router), subscription_sender_(router, client), handler_(handler) {}
+  // `router` and `handler` outlive this object. The sharded database 0 and that of --one-redis publish their
+  // keyspace notifications in the same channels, so `hidden` names the one that the client cannot select.
+  RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler,
+                      std::optional<Database> hidden = std::nullopt)
+      : router_(router), subscription_sender_(router, client), handler_(handler), hidden_(hidden) {}
 
   // Registers a subscription. `home` is the database to which the channel belongs (ChannelName::home). It
   // must be the same for all subscriptions that exist at the same time.
@@ -80,6 +83,7 @@ class RemoteSubscriptions final : private ReplySink {
   // subscription's shard is down.
   Sender subscription_sender_;
   SubscriptionHandler& handler_;
+  std::optional<Database> hidden_;
   Database database_;
   std::unique_ptr<PatternOrder> pattern_order_;  // Null until the first pattern.
   std::map<std::uint64_t, Subscription> subscriptions_;

@@ -5,6 +5,7 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/base/text.h"
 #include "common/tracking/limits.h"
 
 namespace ringhold {
@@ -22,6 +23,13 @@ bool may_match_key_events(ChannelKind kind, std::string_view name) {
              kPrefix.substr(0, std::min(plain, kPrefix.size()));
 }
 
+// The last argument of LISTEN has the letter of the kind, and then perhaps the number of a database.
+std::optional<Database> hidden_database_in(std::string_view kind) {
+  const auto number = kind.empty() ? std::nullopt : parse_int64(kind.substr(1));
+  if (!number) return std::nullopt;
+  return Database{static_cast<std::uint8_t>(*number)};
+}
+
 }  // namespace
 
 void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
@@ -35,9 +43,11 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
     if (Result<Glob> glob = Glob::parse(name.text); glob.ok())
       subscribers.pattern = std::make_unique<Glob>(std::move(*glob));
   }
-  auto group = std::find_if(subscribers.links.begin(), subscribers.links.end(),
-                            [&handler](const LinkSubscriptions& known) { return known.handler == &handler; });
-  if (group == subscribers.links.end()) group = subscribers.links.insert(group, {&handler, {}});
+  const std::optional<Database> hidden = hidden_database_in(args[2]);
+  auto group = std::ranges::find_if(subscribers.links, [&](const LinkSubscriptions& known) {
+    return known.handler == &handler && known.hidden == hidden;
+  });
+  if (group == subscribers.links.end()) group = subscribers.links.insert(group, {&handler, hidden, {}});
   group->requests.insert(request);
   name_by_subscription_[{&handler, request}] = name;
   report_subscribers(kind);
@@ -52,7 +62,7 @@ void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
   const auto subscribers = subscribers_by_name_.find(name);
   std::vector<LinkSubscriptions>& links = subscribers->second.links;
   const auto group = std::find_if(links.begin(), links.end(), [&who = who](const LinkSubscriptions& known) {
-    return known.handler == who.first;
+    return known.handler == who.first && known.requests.contains(who.second);
   });
   group->requests.erase(who.second);
   if (group->requests.empty()) links.erase(group);
@@ -75,16 +85,6 @@ void ChannelRegistry::forget(HeldRequestHandler& handler) {
   for (auto next = name_by_subscription_.lower_bound({&handler, 0});
        next != name_by_subscription_.end() && next->first.first == &handler;)
     remove(next++);
-}
-
-std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string_view channel,
-                                     std::string_view text) const {
-  std::size_t count = 0;
-  for (const LinkSubscriptions& group : subscribers.links) {
-    count += group.requests.size();
-    group.handler->on_message({group.requests.begin(), group.requests.end()}, channel, text);
-  }
-  return count;
 }
 
 template <typename Visit>
@@ -127,10 +127,16 @@ std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Databas
   return receivers;
 }
 
-std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text) {
+std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text,
+                                  std::optional<Database> about) {
   std::size_t count = 0;
-  for_each_match(name,
-                 [&](const Subscribers& subscribers) { count += deliver(subscribers, name.text, text); });
+  for_each_match(name, [&](const Subscribers& subscribers) {
+    for (const LinkSubscriptions& group : subscribers.links) {
+      if (about && about == group.hidden) continue;
+      count += group.requests.size();
+      group.handler->on_message({group.requests.begin(), group.requests.end()}, name.text, text);
+    }
+  });
   return count;
 }
 
@@ -151,7 +157,7 @@ bool ChannelRegistry::feed(const ChannelName& name, std::string_view text) {
   const auto found = subscribers_by_name_.find(name);
   if (found == subscribers_by_name_.end()) return true;
   std::vector<Request> missed;
-  for (const auto& [handler, requests] : found->second.links) {
+  for (const auto& [handler, hidden, requests] : found->second.links) {
     if (handler->unsent() <= limits::kFeedBytesMax) {
       handler->on_message({requests.begin(), requests.end()}, {}, text);
     } else {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -46,14 +47,16 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
 
   BufferMemory& memory() const { return world_.network.memory(); }
   // After a change of leader or slots, the subscribers have to register at this server again. Returns the
-  // time by which they should have done so. Hold PUBLISH commands back until then, or subscribers would miss
-  // their messages.
+  // time by which they should have done so. Hold PUBLISH and PUBSUB back until then, or they would miss
+  // subscribers.
   MonoTime settled_at() const { return settled_at_; }
   // Returns true if no subscription matches the channel, and none is about to be registered again after a
   // change of leader or slots.
   bool has_no_receiver(const ChannelName& name) const;
-  // Delivers a message, and returns the number of clients that receive it.
-  std::size_t send(const ChannelName& name, std::string_view text);
+  // Delivers a message, and returns the number of clients that receive it. For a keyspace notification,
+  // `about` is the database of its key.
+  std::size_t send(const ChannelName& name, std::string_view text,
+                   std::optional<Database> about = std::nullopt);
 
   // Sends MONITOR output or a broadcast of client tracking to its subscribers. Returns false if a link was
   // skipped because it is congested. If a link misses a tracking broadcast, its subscriptions to that prefix
@@ -89,6 +92,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // The subscriptions of one connection to one channel or pattern.
   struct LinkSubscriptions {
     HeldRequestHandler* handler;
+    // The database whose keyspace notifications these subscribers do not get: see RemoteSubscriptions.
+    std::optional<Database> hidden;
     std::set<std::uint64_t> requests;  // The request id of each subscription.
   };
   // All subscriptions to one channel or pattern.
@@ -104,7 +109,6 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   std::size_t count_receivers(const SentMessage& message, Database database) const override;
   template <typename Visit>
   void for_each_match(const ChannelName& name, Visit&& visit) const;
-  std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;
   void remove(std::map<Request, ChannelName>::iterator request);
   // Returns true if this server counts and lists the channel in its replies to PUBSUB.
   bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;

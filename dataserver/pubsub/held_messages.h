@@ -1,4 +1,4 @@
-// HeldMessages delays the PUBLISH commands of one link after a change of leader or slots, until the
+// HeldMessages delays the PUBLISH and PUBSUB commands of one link after a change of leader or slots, until the
 // subscribers have had time to register at this server (ChannelRegistry::settled_at). It releases the
 // commands in order. Sending them back for a retry would not work, because a later command could then
 // overtake an earlier one.

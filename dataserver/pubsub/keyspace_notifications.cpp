@@ -123,10 +123,10 @@ void KeyspaceNotifications::publish() {
     const Database home = shard_.store().tenants().home_of(key.database);
     if (by_key)
       channels_.send({ChannelKind::kChannel, home, fmt::format("__keyspace@{}__:{}", database, key.name)},
-                     event);
+                     event, key.database);
     if (by_event)
       channels_.send({ChannelKind::kChannel, home, fmt::format("__keyevent@{}__:{}", database, event)},
-                     key.name);
+                     key.name, key.database);
   }
 }
 

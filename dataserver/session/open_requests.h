@@ -81,8 +81,8 @@ class OpenRequests {
   // Adds a request that waits for locked slots. If the command has already waited and its sender has just
   // been sent kWaits, `announced` is the command's previous ticket.
   void await_locks(const CommandMessage& message, const Call& call, LockGate::Ticket announced = 0);
-  // Adds a PUBLISH that must not be delivered before `until`. Returns false, and adds nothing, if that time
-  // has come and no earlier PUBLISH is waiting.
+  // Adds a PUBLISH or PUBSUB that must not be executed before `until`. Returns false, and adds nothing, if
+  // that time has come and no earlier one is waiting.
   bool await_time(const CommandMessage& message, const Call& call, MonoTime until);
 
   const OpenRequest& operator[](Handle handle) const { return table_[handle]; }
@@ -127,7 +127,7 @@ class OpenRequests {
   std::map<std::uint64_t, Handle> cancellable_;
   // The number of requests that must be answered before the link may close.
   std::size_t owed_replies_ = 0;
-  // The PUBLISH commands that wait for subscribers to find this server. Null until one has to wait.
+  // The Pub/Sub commands that wait for subscribers to find this server. Null until one has to wait.
   std::unique_ptr<HeldMessages> delayed_publishes_;
 };
 

@@ -106,8 +106,9 @@ void PeerSession::handle_blocking_write(PeerCommand command, const CommandRow& r
       // A transaction that publishes runs like a script, because its reply has to wait for its messages.
       if (is_transaction(*call.row) && is_publishing_transaction(*call.row, call.args)) [[unlikely]]
         return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
-      if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
-      if (!requests_.await_time(message, call, parts_.channels.settled_at())) publish(message.request, call);
+      if (call.row->group != CommandGroup::kPubsub) return answer(message.request, call);
+      if (!requests_.await_time(message, call, parts_.channels.settled_at()))
+        answer_about_channels(message.request, call);
       return;
     case Action::kRunScript:
       return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
@@ -229,8 +230,10 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   }
 }
 
-// Writes the reply after the message, because the sending peer may have subscribers of its own.
-void PeerSession::publish(std::uint64_t request, const Call& call) {
+// Executes PUBLISH or PUBSUB. The reply to PUBLISH is written after the message, because the sending peer may
+// have subscribers of its own.
+void PeerSession::answer_about_channels(std::uint64_t request, const Call& call) {
+  if (call.row->id != CommandId::kSendMessage) return answer(request, call);
   const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
   const std::string reply = fmt::format(
       ":{}\r\n", parts_.channels.send({kind, call.database, std::string(call.args[1])}, call.args[3]));
@@ -332,7 +335,9 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
     if (!shard_.is_open_to(message.tenant, message.database)) {
       write_error(message, kOtherTenant);
     } else if (check_routing(message, call)) {
-      publish(message.request, call);
+      command_timer_.begin();
+      answer_about_channels(message.request, call);
+      command_timer_.settle();
     }
     return stream_.flush();
   }

@@ -146,7 +146,9 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   const Slot home{static_cast<std::uint16_t>(first_slot(message.database))};
   if (is_of_one_shard(row, message.database) && !ownership.owns(home)) return false;
   const bool is_covered = has_exactly_slots_of(message.version) || broken("scan-over-two-topologies");
-  return is_covered && !(changes_migrating_state(row) && parts_.backpressure.awaits_hand_over());
+  // During a hand-over, no shard has the subscriptions of the slots that move.
+  const bool needs_all_slots = changes_migrating_state(row) || row.group == CommandGroup::kPubsub;
+  return is_covered && !(needs_all_slots && parts_.backpressure.awaits_hand_over());
 }
 
 // Returns true if this server still serves the keys of a command that has waited. Slots that are closed to

@@ -140,7 +140,7 @@ class PeerSession final : private StreamHandler,
   bool answer_if_unchanged(const CommandMessage& message, const Call& call);
   void record_command_stats(const Call& call, std::string_view reply);
   void execute(const Call& call, ReplyWriter& reply);
-  void publish(std::uint64_t request, const Call& call);
+  void answer_about_channels(std::uint64_t request, const Call& call);
   void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});
   // Every command that is refused before it reaches the log is answered by one of these two functions.
   // `reply` is encoded in RESP, whereas `error` is plain text.

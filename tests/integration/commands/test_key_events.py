@@ -228,6 +228,18 @@ def behind_the_second_door():
         assert {session for _, session in next_messages(listener, len(sessions))} == sessions
 
 
+@case(timeout=60, variants={"channel": "__keyevent@0__:set", "pattern": "__keyevent@*__:set"})
+def each_address_hears_only_of_its_own_database_0(name):
+    with cluster_with_second_door(lambda *flags: Cluster(1, *flags)) as (cluster, door):
+        nodes = {"main": cluster.proxy, "second": door}
+        listeners = {key: listen(node, name) for key, node in nodes.items()}
+        for turn in range(2):
+            for key, node in nodes.items():
+                assert node.redis().set(f"{key}{turn}", 1)
+        for key, listener in listeners.items():
+            assert [text for _, text in next_messages(listener, 2)] == [f"{key}0", f"{key}1"]
+
+
 @case(timeout=60)
 def a_transaction_cannot_pile_them_up():
     """Each event has a copy of its key's name."""

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import threading
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import redis
 
@@ -406,6 +407,25 @@ def subscriptions_come_and_go_in_failovers(change_leader):
         stopping.set()
         for thread in threads:
             thread.join(10)
+
+
+def add_shard(cluster, _leader):
+    cluster.write(cluster.entries(*cluster.servers))
+    cluster.wait_shards("ab")
+
+
+@case(timeout=90, variants={"a_new_leader": transfer, "a_new_shard": add_shard})
+def subscribers_are_counted_during_a_hand_over(hand_over):
+    channels = [f"room:{number}" for number in range(40)]
+    with ReplicatedCluster(3, 1, spare_shards=1) as cluster, cluster.proxy.connect() as listener, cluster.proxy.connect() as asker:
+        for channel in channels:
+            assert listener.command("SUBSCRIBE", channel)[0] == b"subscribe"
+        with ThreadPoolExecutor() as pool:
+            change = pool.submit(hand_over, cluster, cluster.leader())
+            while not change.done():
+                assert asker.command("PUBSUB", "NUMSUB", *channels)[1::2] == [1] * len(channels)
+                assert len(asker.command("PUBSUB", "CHANNELS")) == len(channels)
+            change.result()
 
 
 @case(timeout=60, variants=PLACES)
