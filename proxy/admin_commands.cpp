@@ -316,17 +316,20 @@ void ProxyAdminCommands::answer_from_worker_reports(const DeferredCommand& defer
   store.script_bytes = scripts.bytes;
   ProcessFacts facts = worker_.host().facts();
   if (sees_standalone(client_)) facts.addr.port = facts.advertise.port = client_.local_address.port;
-  const ProcessSnapshot process{facts,
-                                workers.own,
-                                store,
-                                cluster,
-                                *worker_.options().probe,
-                                worker_.world().clock.wall_ms(),
-                                worker_.world().clock.turn_time(),
-                                extra,
-                                /*backup=*/{},
-                                worker_.replication_at(client_.local_address),
-                                client_.first_database};
+  const Clock& clock = worker_.world().clock;
+  ProcessSnapshot process{facts,
+                          workers.own,
+                          store,
+                          cluster,
+                          *worker_.options().probe,
+                          clock.wall_ms(),
+                          clock.turn_time(),
+                          extra,
+                          /*backup=*/{},
+                          worker_.replication_at(client_.local_address),
+                          client_.first_database};
+  // The commands of one turn must not all get the same time.
+  process.microseconds = clock.wall_microseconds() + (clock.now() - clock.turn_time()).count();
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);
   if (deferred.row.id == CommandId::kMetrics) {

@@ -88,7 +88,8 @@ void Loop::run() {
 
 void Loop::refresh() const {
   turn_time_ = MonoTime(read_clock(CLOCK_BOOTTIME));
-  wall_ms_ = std::chrono::duration_cast<std::chrono::milliseconds>(read_clock(CLOCK_REALTIME)).count();
+  wall_time_ = read_clock(CLOCK_REALTIME);
+  wall_ms_ = std::chrono::duration_cast<std::chrono::milliseconds>(wall_time_).count();
   stale_ = false;
   if (turn_time_ - limits::kPausedAfter >= turn_ended_at_) busy_time_ += turn_time_ - turn_ended_at_;
   turn_began_.store(turn_time_.time_since_epoch().count(), std::memory_order_relaxed);
@@ -132,6 +133,11 @@ MonoTime Loop::tick() const {
 UnixMs Loop::wall_ms() const {
   if (stale_) refresh();
   return wall_ms_;
+}
+
+std::uint32_t Loop::wall_microseconds() const {
+  if (stale_) refresh();
+  return static_cast<std::uint32_t>(wall_time_.count() % 1000);
 }
 
 std::unique_ptr<Timer> Loop::make_timer(std::function<void()> on_fire) {

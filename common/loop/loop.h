@@ -49,6 +49,7 @@ class Loop final : public Clock, public Scheduler {
   // Includes the time for which the process stood still between two turns: see PauseWatch.
   std::chrono::microseconds busy_time() const override { return busy_time_; }
   UnixMs wall_ms() const override;
+  std::uint32_t wall_microseconds() const override;
   // When the present turn began; nullopt while the loop waits for the kernel.
   std::optional<MonoTime> turn_began() const;
 
@@ -99,6 +100,7 @@ class Loop final : public Clock, public Scheduler {
   mutable bool stale_ = true;  // the cached times must be read again
   mutable MonoTime turn_time_{};
   mutable UnixMs wall_ms_ = 0;
+  mutable std::chrono::microseconds wall_time_{};
   mutable std::atomic<MonoTime::rep> turn_began_{0};  // turn_time_ for other threads; 0 between turns
   mutable std::chrono::microseconds busy_time_{0};
   MonoTime turn_ended_at_ = MonoTime::max();

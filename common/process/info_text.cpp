@@ -59,7 +59,7 @@ void server_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("process_supervised", "no");
   out.field("run_id", facts.run_id);
   out.field("tcp_port", facts.addr.port);
-  out.field("server_time_usec", process.wall_ms * 1000);
+  out.field("server_time_usec", process.wall_ms * 1000 + process.microseconds);
   out.field("uptime_in_seconds", uptime);
   out.field("uptime_in_days", uptime / kSecondsPerDay);
   out.field("hz", kHz);

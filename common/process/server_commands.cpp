@@ -15,6 +15,7 @@
 #include "common/process/own_reply.h"
 #include "common/process/protocol_examples.h"
 #include "common/process/tenant_view.h"
+#include "common/resp/time_reply.h"
 
 namespace ringhold {
 
@@ -67,10 +68,7 @@ void role(ServerCommandContext& context) {
 }
 
 void time(ServerCommandContext& context) {
-  const UnixMs now = context.process.wall_ms;
-  context.reply.array(2);
-  context.reply.bulk(std::to_string(now / 1000));
-  context.reply.bulk(std::to_string(now % 1000 * 1000));
+  reply_with_time(context.reply, context.process.wall_ms * 1000 + context.process.microseconds);
 }
 
 void config_get(ServerCommandContext& context) {

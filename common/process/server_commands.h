@@ -162,6 +162,7 @@ struct ProcessSnapshot {
   const Tenant* tenant = nullptr;  // set with is_of_tenant, like the next
   TenantMeter::Stats tenant_use = {};
   AclLog::Counts denials = {};
+  std::int64_t microseconds = 0;  // what TIME adds to wall_ms
 };
 
 // What the caller must do after the call, on every loop of the process, before the client's next command.

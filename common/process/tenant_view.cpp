@@ -59,9 +59,12 @@ ProcessSnapshot TenantView::process() const {
             .now = all.now,
             .is_of_tenant = true,
             .tenant = client_.tenant.get(),
-            .tenant_use = tenant_stats_};
-  return {facts_,  workers_,  all.store,  all.cluster,     all.probe,         all.wall_ms,
-          all.now, all.extra, all.backup, all.replication, all.first_database};
+            .tenant_use = tenant_stats_,
+            .microseconds = all.microseconds};
+  ProcessSnapshot view{facts_,  workers_,  all.store,  all.cluster,     all.probe,         all.wall_ms,
+                       all.now, all.extra, all.backup, all.replication, all.first_database};
+  view.microseconds = all.microseconds;
+  return view;
 }
 
 std::string parameter_for(const Tenant& tenant, const ConfigPair& parameter) {

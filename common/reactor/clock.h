@@ -35,6 +35,8 @@ class Clock {
   MonoTime listening_time() const { return turn_time() - busy_time(); }
   // Milliseconds since the Unix epoch at which this loop turn began. May jump, either way.
   virtual UnixMs wall_ms() const = 0;
+  // The microseconds of that moment beyond wall_ms(), from 0 to 999.
+  virtual std::uint32_t wall_microseconds() const { return 0; }
 };
 
 class Rng {

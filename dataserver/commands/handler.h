@@ -56,6 +56,8 @@ struct CommandContext {
   bool in_script = false;
   // A Redis has executed it, perhaps an older one that refuses less.
   bool is_imported = false;
+  // What TIME adds to `now`: see MicrosecondClock.
+  std::uint32_t microseconds = 0;
   // Records changes for WATCH; null: every key counts as changed.
   ChangedKeys* changed = nullptr;
   // Runs scripts; null: none can run here.

@@ -8,6 +8,7 @@
 #include "common/command/effects.h"
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
+#include "common/resp/time_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/command_writes.h"
@@ -19,12 +20,6 @@
 namespace ringhold {
 
 namespace {
-
-void reply_time(CommandContext& context) {
-  context.reply.array(2);
-  context.reply.bulk(std::to_string(context.now / 1000));
-  context.reply.bulk(std::to_string(context.now % 1000 * 1000));
-}
 
 // A transaction's messages are among its arguments, but a script can make any number.
 void publish_later(const CommandRow& row, CommandContext& context) {
@@ -120,7 +115,7 @@ bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t pa
       context.reply.bulk(context.args[1]);
       return true;
     case CommandId::kTime:
-      reply_time(context);
+      reply_with_time(context.reply, context.now * 1000 + context.microseconds);
       return true;
     case CommandId::kPublish:
     case CommandId::kSpublish:

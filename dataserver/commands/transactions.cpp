@@ -159,6 +159,7 @@ void execute_queued(CommandContext& context, std::span<const Queued> commands, s
                        .now = context.now,
                        .seed = context.seed.split(),
                        .clustered = context.clustered,
+                       .microseconds = context.microseconds,
                        .scripts = context.scripts,
                        .caller = &caller,
                        .functions = context.functions,

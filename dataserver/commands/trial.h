@@ -13,9 +13,11 @@ namespace ringhold {
 
 // Returns true if a script may call this command during a trial. A command on all keys is excluded, because
 // it does not look up each key, so the store would not notice an expired key. A costly write is excluded,
-// because it does all its work before its first change.
+// because it does all its work before its first change. TIME is excluded, because scripts use its microseconds
+// as a random number.
 inline bool may_call_on_trial(const CommandRow& row) {
-  return row.routing != Routing::kScatter && !row.has(kPubSub) && (row.is_read_only() || !row.has(kCostly));
+  return row.routing != Routing::kScatter && !row.has(kPubSub) && row.id != CommandId::kTime &&
+         (row.is_read_only() || !row.has(kCostly));
 }
 
 // Returns true if the command may run as a trial, which is possible for plain writes, WATCH and scripts.

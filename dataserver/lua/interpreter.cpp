@@ -118,7 +118,7 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
   StepBudget& budget = *this;
   refill(limits::script_slice_steps);
   open_libraries(lua, budget);
-  replace_random(lua, random_);
+  replace_random(lua, random_, redis_);
   redis_.push(lua, budget);
   lua_setfield(lua, -2, "redis");
   redis_.push_os(lua);
@@ -330,6 +330,7 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
     reply.out().truncate(start);
     reply.error(fmt::format("ERR {} script: {}", kNoMemory, shown_name(script)));
   }
+  redis_.end();
   // These tables would keep alive whatever the script has put into them.
   protect_unlimited([lua] {
     for (const char* name : {"KEYS", "ARGV"}) {

@@ -1,12 +1,15 @@
 #include "dataserver/lua/random_numbers.h"
 
 #include <cmath>
+#include <initializer_list>
 
 namespace ringhold::lua {
 
 namespace {
 
+// Only a run that counts may use the generator.
 RandomNumbers& numbers_of(lua_State* lua) {
+  static_cast<RedisLibrary*>(lua_touserdata(lua, lua_upvalueindex(2)))->require_final_run(lua);
   return *static_cast<RandomNumbers*>(lua_touserdata(lua, lua_upvalueindex(1)));
 }
 
@@ -44,14 +47,14 @@ int random_seed(lua_State* lua) {
 
 }  // namespace
 
-void replace_random(lua_State* lua, RandomNumbers& numbers) {
+void replace_random(lua_State* lua, RandomNumbers& numbers, RedisLibrary& redis) {
   lua_getglobal(lua, "math");
-  lua_pushlightuserdata(lua, &numbers);
-  lua_pushcclosure(lua, random, 1);
-  lua_setfield(lua, -2, "random");
-  lua_pushlightuserdata(lua, &numbers);
-  lua_pushcclosure(lua, random_seed, 1);
-  lua_setfield(lua, -2, "randomseed");
+  for (const luaL_Reg& function : {luaL_Reg{"random", random}, luaL_Reg{"randomseed", random_seed}}) {
+    lua_pushlightuserdata(lua, &numbers);
+    lua_pushlightuserdata(lua, &redis);
+    lua_pushcclosure(lua, function.func, 2);
+    lua_setfield(lua, -2, function.name);
+  }
   lua_pop(lua, 1);
 }
 

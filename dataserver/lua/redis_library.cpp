@@ -135,7 +135,6 @@ void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
   budget_ = &budget;
   constexpr luaL_Reg kFunctions[] = {{"error_reply", error_reply},
                                      {"status_reply", status_reply},
-                                     {"log", log_text},
                                      {"replicate_commands", replicate_commands},
                                      {"set_repl", set_repl},
                                      {"breakpoint", breakpoint},
@@ -145,6 +144,7 @@ void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
   luaL_register(lua, nullptr, kFunctions);
   add<&RedisLibrary::check_command>(lua, "acl_check_cmd");
   add<&RedisLibrary::call>(lua, "call");
+  add<&RedisLibrary::write_log>(lua, "log");
   add<&RedisLibrary::call_protected>(lua, "pcall");
   add<&RedisLibrary::set_resp>(lua, "setresp");
   add<&RedisLibrary::sha1hex>(lua, "sha1hex");
@@ -165,6 +165,7 @@ void RedisLibrary::push_os(lua_State* lua) {
 
 // Counts the seconds since its first call, and never goes back.
 int RedisLibrary::read_clock(lua_State* lua) {
+  require_final_run(lua);
   const std::int64_t now_ms = host_->now_ms();
   clock_ms_ += std::max<std::int64_t>(now_ms - clock_read_at_ms_.value_or(now_ms), 0);
   clock_read_at_ms_ = now_ms;
@@ -175,6 +176,15 @@ int RedisLibrary::read_clock(lua_State* lua) {
 void RedisLibrary::begin(ScriptHost& host) {
   host_ = &host;
   resp_ = RespVersion::k2;
+}
+
+void RedisLibrary::require_final_run(lua_State* lua) {
+  if (host_ != nullptr && !host_->is_final_run()) raise_error_reply(lua, "ERR the script has to run again");
+}
+
+int RedisLibrary::write_log(lua_State* lua) {
+  require_final_run(lua);
+  return log_text(lua);
 }
 
 int RedisLibrary::call(lua_State* lua) {

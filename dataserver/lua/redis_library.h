@@ -24,6 +24,9 @@ class ScriptHost {
   virtual bool may_call(std::span<const std::string_view> /*args*/) { return true; }
   // The time in milliseconds, which goes on while the script runs.
   virtual std::int64_t now_ms() { return 0; }
+  // Asked before the script does something that must happen only once, such as drawing a random number. If
+  // the answer is false, the script gets an error instead, and the host runs it again from the start.
+  virtual bool is_final_run() { return true; }
 };
 
 class RedisLibrary {
@@ -34,6 +37,9 @@ class RedisLibrary {
   void push_os(lua_State* lua);
   // Before a script runs.
   void begin(ScriptHost& host);
+  void end() { host_ = nullptr; }
+  // Raises a Lua error unless ScriptHost::is_final_run() is true.
+  void require_final_run(lua_State* lua);
   // Whether the script has asked for replies of RESP3.
   bool is_resp3() const { return resp_ == RespVersion::k3; }
 
@@ -47,6 +53,7 @@ class RedisLibrary {
   int call_protected(lua_State* lua);
   int check_command(lua_State* lua);
   int read_clock(lua_State* lua);
+  int write_log(lua_State* lua);
   // Fills args_. False: it has pushed an error.
   bool take_arguments(lua_State* lua);
   // Pushes the reply; false: it is an error.
@@ -55,7 +62,7 @@ class RedisLibrary {
   int sha1hex(lua_State* lua);
 
   StepBudget* budget_ = nullptr;
-  ScriptHost* host_ = nullptr;
+  ScriptHost* host_ = nullptr;  // Null between scripts, and while a library is being loaded.
   RespVersion resp_ = RespVersion::k2;
   std::vector<std::string_view> args_;
   ByteBuffer reply_;

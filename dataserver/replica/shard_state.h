@@ -2,7 +2,7 @@
 // migrations change the shard. A cache applies changes to it immediately, and a durable shard applies its log
 // to it (ReplicatedStore).
 //
-// The class has no clock, random generator or connection, so the same calls always produce the same state.
+// The class has no clock, random generator or connection, so the same calls always produce the same keys.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/handler.h"
+#include "dataserver/commands/microsecond_clock.h"
 #include "dataserver/load/shard_loader.h"
 #include "dataserver/replica/archive_claims.h"
 #include "dataserver/replica/reply_records.h"
@@ -53,6 +54,8 @@ class ShardState {
   // Executes a command. If the command was split over several shards, `shared` is the stamp that all its
   // pieces share (shared_stamps.h). Otherwise it is null.
   void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
+    if (row.has(kInternal) && microseconds_ != nullptr)
+      context.microseconds = microseconds_->read(context.now);
     const bool is_plain = shared == nullptr && !loader_.restricts() && row.routing != Routing::kShard;
     is_plain ? run_handler(row, context) : execute_slow_path(row, context, shared);
   }
@@ -92,6 +95,9 @@ class ShardState {
   // Counts the subscriptions at this server, which are not replicated. Null if the server has no channels.
   const SubscriberCounter* subscribers() const { return subscribers_; }
   void set_subscribers(const SubscriberCounter* subscribers) { subscribers_ = subscribers; }
+
+  // Without this clock, TIME in transactions and scripts has whole milliseconds.
+  void set_microseconds(MicrosecondClock* clock) { microseconds_ = clock; }
 
   Store& store() const { return store_; }
   // Returns the state of the shard's slot migrations.
@@ -138,6 +144,7 @@ class ShardState {
 
   Store& store_;
   ReleaseLevel level_;
+  MicrosecondClock* microseconds_ = nullptr;
   // The replies that are stored for retries.
   ReplyRecords records_{store_.memory_limits()};
   // The state of the shard's slot migrations.

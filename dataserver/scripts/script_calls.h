@@ -21,7 +21,7 @@ namespace ringhold {
 // How a script fails its trial. No client gets this error: the script runs again.
 inline constexpr std::string_view kNeedsLog = "ERR the script needs the log";
 
-class ScriptCalls final : public lua::ScriptHost {
+class ScriptCalls final : public lua::ScriptHost, private Rng {
  public:
   enum class Outcome : std::uint8_t { kDone, kFailed, kRejected };
   // Each may be empty.
@@ -47,6 +47,7 @@ class ScriptCalls final : public lua::ScriptHost {
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
   bool may_call(std::span<const std::string_view> args) override;
   std::int64_t now_ms() override { return now_ ? now_() : context_.now; }
+  bool is_final_run() override;
   // The script has ended with this reply.
   void end(std::string_view reply);
   // Whether the script is on trial (Store::try_without_change), and one of its calls needs the log.
@@ -56,6 +57,8 @@ class ScriptCalls final : public lua::ScriptHost {
   const CommandWrites* writes() const { return context_.writes; }
 
  private:
+  // Supplies the seeds of a trial's calls. A command that draws one fails the trial.
+  std::uint64_t next() override;
   void call_on_trial(std::span<const std::string_view> args, ReplyWriter& reply);
   // Writes the reply. False if the call is refused.
   bool execute(const CommandLookup& found, std::span<const std::string_view> args, ReplyWriter& reply);

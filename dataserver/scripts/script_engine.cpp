@@ -370,7 +370,7 @@ bool ScriptEngine::run_script(CommandContext& context) {
   if (script->has_flags && script->may_write && row.is_read_only())
     return fail(context, "ERR Can not execute a script with write flag using *_ro command.");
   // A function may change the variables of its library, which a failed trial could not take back.
-  if (is_on_trial_ && !script->function.empty() && script->may_write) return fail(context, kNeedsLog);
+  if (is_on_trial_ && !script->function.empty()) return fail(context, kNeedsLog);
   ScriptCalls::Rights rights;
   if (context.caller != nullptr && !context.caller->empty()) {
     rights.user = caller_of(*context.caller);

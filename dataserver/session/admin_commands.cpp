@@ -69,11 +69,13 @@ void AdminCommands::execute_about_process(const Request& request) {
       is_metrics ? ServerNeeds{.stats = true, .shard = true} : server_command_needs(row, request.args);
   const WorkerSnapshot workers = host_.snapshot(needs);
   const ServerInfo::Snapshot info = info_.snapshot(needs);
-  const ProcessSnapshot process{
+  ProcessSnapshot process{
       process_.facts,     workers,         info.store,
       info.cluster,       *options_.probe, row.id == CommandId::kTime ? shard_.log_time() : clock_.wall_ms(),
       clock_.turn_time(), info.extra,      info.backup,
       info.replication};
+  process.microseconds =
+      row.id == CommandId::kTime ? shard_.microseconds().read(process.wall_ms) : clock_.wall_microseconds();
   ReplyWriter writer = request.replies.write();
   if (is_metrics) return writer.verbatim(metrics(process, request.client));
   ServerCommandContext context{row,     request.args,    writer,        request.client,

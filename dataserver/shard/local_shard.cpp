@@ -16,6 +16,7 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
                 .is_slice_over = [this] { return work_.is_slice_over(); },
                 .memory_bytes_max = options.script_memory,
                 .time_limit = &work_.time_limit()}) {
+  state_.set_microseconds(&microseconds_);
   work_.time_limit().set_limit(options.tenant_script_time);
   work_.on_idle = [this] {
     observers_.notify(&ShardObserver::on_capacity);

@@ -68,6 +68,7 @@ class LocalShard {
   // Returns the queue in which commands wait for slots that transactions have locked.
   LockGate& locks() { return locks_; }
   ShardClock& clock() { return clock_; }
+  MicrosecondClock& microseconds() { return microseconds_; }
   // Returns the object that runs scripts in time slices, so that they do not stall the event loop.
   LongWork& work() { return work_; }
   ScriptEngine& scripts() { return scripts_; }
@@ -156,7 +157,8 @@ class LocalShard {
 
   // --- reads: `fresh_now` must have been read from the clock after the request arrived ---
   // Returns true if reading the slot now would overtake a write of `sender`, or reveal an uncommitted write.
-  // `slot` is nullopt for a read of several slots.
+  // A write to another slot counts if the shard has the whole database. `slot` is nullopt for a read of several
+  // slots.
   virtual bool follows_write(std::uint64_t /*sender*/, std::optional<Slot> /*slot*/) const { return false; }
   // Returns false if this server is a leader without a valid lease. The caller must then call confirm_reads()
   // before it reads. See Replica.
@@ -233,6 +235,7 @@ class LocalShard {
   // Runs scripts in time slices, so that they do not stall the event loop.
   LongWork work_{world_};
   ShardClock clock_;
+  MicrosecondClock microseconds_{world_.clock};
   MemoryLimit memory_{options_, store_, clock_, observers_};
   ScriptEngine scripts_;
   Placement placement_{options_, state_.moves(), observers_};

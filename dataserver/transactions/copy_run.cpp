@@ -102,6 +102,8 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
                          .messages = &messages,
                          .subscribers = environment_.subscribers,
                          .bounds = {.memory_ceiling = memory_ceiling_}};
+  if (environment_.microseconds != nullptr)
+    context.microseconds = environment_.microseconds->read(context.now);
   run_handler(command_row(CommandId::kTransact), context);
   // The error of a limit on the copies says more than the refusal that it has caused.
   if (writes.is_refused() && error_.empty()) return Error{writes.error_for(is_transaction(*plan_.row))};

@@ -14,6 +14,7 @@
 
 #include "common/reactor/clock.h"
 #include "dataserver/commands/key_copies.h"
+#include "dataserver/commands/microsecond_clock.h"
 #include "dataserver/commands/sent_message.h"
 #include "dataserver/transactions/clock_offset.h"
 #include "dataserver/transactions/transaction_plan.h"
@@ -39,6 +40,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
     const SubscriberCounter* subscribers = nullptr;
+    MicrosecondClock* microseconds = nullptr;
   };
 
   // `grants` and `writes` have one element for each shard of the plan. All references must outlive this

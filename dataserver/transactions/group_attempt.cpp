@@ -200,8 +200,12 @@ void GroupAttempt::decide() {
   phase_ = Phase::kDeciding;
   if (home_.scratch == nullptr) home_.scratch = make_store_for_copies(shard_.store().memory_limits());
   const std::shared_ptr<Store> scratch = fetched_copies_ != nullptr ? fetched_copies_ : home_.scratch;
-  const CopyRun::Environment environment{*scratch, home_.world.rng, &shard_.scripts(),
-                                         &shard_.state().functions(), shard_.state().subscribers()};
+  const CopyRun::Environment environment{*scratch,
+                                         home_.world.rng,
+                                         &shard_.scripts(),
+                                         &shard_.state().functions(),
+                                         shard_.state().subscribers(),
+                                         &shard_.microseconds()};
   const auto work = [decision = decision_, scratch, environment, &clock = home_.world.clock] {
     decision->decide(environment, clock);
   };

@@ -157,3 +157,23 @@ def time_stands_still_in_a_script(place):
         assert connection.command("EVAL", script, 1, "a") == [0, 5]
         assert connection.command("EVAL", script, 2, "a", "b") == [0, 5]
         assert connection.command("EVAL", polling, 0) == 1
+
+
+@case(variants=PLACES)
+def each_one_has_its_own_microsecond(place):
+    """A sliding window of requests names each of them by TIME."""
+    ways = {
+        "alone": [("TIME",)],
+        "script": [("EVAL", CALL, 1, "window", "TIME")],
+        "script on two slots": [("EVAL", CALL, 2, "window", "other", "TIME")],
+        "transaction": [("MULTI",), ("INCR", "window"), ("TIME",), ("EXEC",)],
+    }
+    with place() as node, node.connect() as client:
+        for name, commands in ways.items():
+            replies = pipelined(client, commands * 100)[len(commands) - 1::len(commands)]
+            times = [tuple(map(int, reply[-1] if name == "transaction" else reply)) for reply in replies]
+            assert times == sorted(times), name
+            # A proxy reads its clock for each command, and may need less than a microsecond for one.
+            assert len(set(times)) >= (20 if name == "alone" else 100), name
+        twice = client.command("EVAL", "return {redis.call('TIME'), redis.call('TIME')}", 0)
+        assert twice[0] == twice[1]

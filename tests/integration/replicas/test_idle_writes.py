@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 from harness import certs, workspace
 from harness.case import case
-from harness.cluster import dataserver, entry, proxy, standalone
+from harness.cluster import dataserver, durable_standalone, entry, proxy, standalone
 from harness.relay import Relay
 from harness.wait import eventually
 
@@ -86,6 +86,39 @@ def a_script_that_writes_is_counted_once():
         with front.connect("admin") as admin:
             assert admin.command("FUNCTION", "LOAD", library) == b"l"
         assert [client.command("FCALL", "f", 1, "key") for _ in range(3)] == [1, 2, 3]
+
+
+# Lua expressions that are true in one call of ten.
+CHANCES = {
+    "math_random": "math.random(10) == 1",
+    "srandmember": "redis.call('SRANDMEMBER', KEYS[2]) == '0'",
+    "time": "redis.call('TIME')[2] % 10 == 0",
+}
+
+
+@case(timeout=60, variants=CHANCES)
+def a_script_keeps_its_chance_of_writing(condition):
+    """A trial that threw its draw away would square the chance. The bounds are six standard deviations from the mean."""
+    script = f"if {condition} then redis.call('INCR', KEYS[1]) end"
+    with durable_standalone() as server, server.connect() as client:
+        eventually(lambda: client.command("SADD", "{k}digits", *range(10)) == 10, "the server takes writes")
+        for _ in range(1000):
+            assert client.command("EVAL", script, 2, "{k}count", "{k}digits") is None
+        assert 43 <= int(client.command("GET", "{k}count")) <= 157
+
+
+@case()
+def a_trial_leaves_no_line_in_the_log_and_no_change_in_a_library():
+    library = """#!lua name=l
+local n = 0
+redis.register_function{function_name='f', flags={'no-writes'}, callback=function() n = n + 1 redis.pcall('NOSUCH') return n end}"""
+    with durable_standalone() as server, server.connect("admin") as client:
+        eventually(lambda: client.command("FUNCTION", "LOAD", library) == b"l", "the server takes writes")
+        assert [client.command("FCALL", "f", 1, "key") for _ in range(3)] == [1, 2, 3]
+        assert client.command("EVAL", "redis.log(redis.LOG_WARNING, 'just once') return redis.call('INCR', KEYS[1])", 1, "key") == 1
+        assert client.command("EVAL", "redis.log(redis.LOG_WARNING, 'the end')", 0) is None
+        server.wait_log("script: the end")
+        assert server.log().count("script: just once") == 1
 
 
 def with_lost_replies(relay, client, commands, have_arrived):
