@@ -262,9 +262,10 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (runs_as_variant(row, args)) return backend_.must_wait(command_row(row.twin));
   if (backend_.must_wait(row)) return true;
   // SUBSCRIBE and similar commands wait for earlier replies, because their confirmations go between replies.
-  // The WAIT command also waits for earlier replies, because it must cover all earlier writes.
-  return !replies_.queue().empty() && (changes_subscriptions(row) || waits_for_copies(row) ||
-                                       (row.id == CommandId::kReset && subscriber_ != nullptr));
+  // WAIT also waits for them, because it must cover all earlier writes, and TIME must show a later time.
+  return !replies_.queue().empty() &&
+         (changes_subscriptions(row) || waits_for_copies(row) || row.id == CommandId::kTime ||
+          (row.id == CommandId::kReset && subscriber_ != nullptr));
 }
 
 void RequestRunner::execute_or_queue_with_events(const CommandRow& row, Args args) {

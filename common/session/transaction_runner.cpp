@@ -263,10 +263,19 @@ void TransactionRunner::continue_steps() {
     }
     const Args args = steps.transaction.command(index);
     steps.row = find_command(args).row;
+    const std::size_t start = steps.reply.size();
     // Reserve after each command, so that at most one reply is written before its memory is reserved.
     if (!execute_step(*steps.row, args) || !reserve_reply(steps.reply.size())) return;
+    if (steps.row->id == CommandId::kTime) keep_time_still(start);
   }
   end_steps();
+}
+
+void TransactionRunner::keep_time_still(std::size_t reply_start) {
+  StepwiseExec& steps = *stepwise_exec_;
+  if (steps.time_reply.empty()) steps.time_reply = steps.reply.view().substr(reply_start);
+  steps.reply.truncate(reply_start);
+  steps.reply.append(steps.time_reply);
 }
 
 void TransactionRunner::end_steps() {

@@ -91,6 +91,7 @@ class TransactionRunner final : private ReplyFilter {
     Database database;  // The database that was selected before EXEC.
     std::string shard_reply;
     std::vector<std::string_view> shard_replies;  // The elements of shard_reply.
+    std::string time_reply;                       // The first reply to TIME, which later ones repeat.
     std::size_t next_shard_reply = 0;
     std::size_t next_command = 0;
     std::size_t reserved_bytes = 0;  // The number of bytes that are reserved for `reply`.
@@ -114,6 +115,8 @@ class TransactionRunner final : private ReplyFilter {
   // Executes the session's commands of the EXEC until one of them defers its reply.
   void continue_steps();
   // Sends the combined reply to EXEC.
+  // Replaces the reply that TIME has just written by the first such reply of the transaction.
+  void keep_time_still(std::size_t reply_start);
   void end_steps();
   // Stores the states of the keys from the shard's reply to WATCH, and returns the reply for the client.
   std::string_view end_watch(std::string_view reply);

@@ -11,20 +11,23 @@
 
 namespace ringhold {
 
-// Returns true if a script may call this command during a trial. A command on all keys is excluded, because
-// it does not look up each key, so the store would not notice an expired key. A costly write is excluded,
-// because it does all its work before its first change. TIME is excluded, because scripts use its microseconds
-// as a random number.
+// A command on all keys is not tried, because it does not look up each key, so the store would not notice an
+// expired key. A costly write is not tried, because it does all its work before its first change.
+inline bool suits_trial(const CommandRow& row) {
+  return row.routing != Routing::kScatter && !row.has(kPubSub) && (row.is_read_only() || !row.has(kCostly));
+}
+
+// Returns true if a script may call this command during a trial. The reply must not depend on the clock or on
+// chance, because the script may use it to decide whether to write.
 inline bool may_call_on_trial(const CommandRow& row) {
-  return row.routing != Routing::kScatter && !row.has(kPubSub) && row.id != CommandId::kTime &&
-         (row.is_read_only() || !row.has(kCostly));
+  return suits_trial(row) && !row.has(kRandomOutput);
 }
 
 // Returns true if the command may run as a trial, which is possible for plain writes, WATCH and scripts.
 inline bool may_run_on_trial(const CommandRow& row) {
   if (row.id == CommandId::kCallScript) return true;
   return (row.routing == Routing::kKeys || row.routing == Routing::kSplit) && !row.is_read_only() &&
-         (row.flags & (kBlocking | kInternal)) == 0 && !is_script(row) && may_call_on_trial(row);
+         (row.flags & (kBlocking | kInternal)) == 0 && !is_script(row) && suits_trial(row);
 }
 
 // Returns true if the reply of a trial may be sent to the client. After an error, the command goes to the log

@@ -118,7 +118,7 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
   StepBudget& budget = *this;
   refill(limits::script_slice_steps);
   open_libraries(lua, budget);
-  replace_random(lua, random_, redis_);
+  replace_random(lua, random_, budget);
   redis_.push(lua, budget);
   lua_setfield(lua, -2, "redis");
   redis_.push_os(lua);
@@ -128,6 +128,10 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
 }
 
 Interpreter::~Interpreter() = default;
+
+void Interpreter::require_final_run() {
+  if (!redis_.is_final_run()) throw ScriptEnded();
+}
 
 // --- compiled scripts ---
 

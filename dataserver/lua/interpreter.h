@@ -72,6 +72,7 @@ class Interpreter final : private StepBudget {
   static int add_place(lua_State* lua);
   static int write_result(lua_State* lua);
   void run_out() override;
+  void require_final_run() override;
   bool is_time_up() const override { return is_slice_over_ && is_slice_over_(); }
 
   // Calls body(), and restores the stack. False: Lua has raised an error, as a rule for lack of memory.

@@ -1,16 +1,16 @@
 #include "dataserver/lua/random_numbers.h"
 
 #include <cmath>
-#include <initializer_list>
+
+#include "dataserver/lua/spending.h"
 
 namespace ringhold::lua {
 
 namespace {
 
-// Only a run that counts may use the generator.
 RandomNumbers& numbers_of(lua_State* lua) {
-  static_cast<RedisLibrary*>(lua_touserdata(lua, lua_upvalueindex(2)))->require_final_run(lua);
-  return *static_cast<RandomNumbers*>(lua_touserdata(lua, lua_upvalueindex(1)));
+  budget_of(lua).require_final_run();
+  return *static_cast<RandomNumbers*>(lua_touserdata(lua, lua_upvalueindex(2)));
 }
 
 // Lua's own, on another generator: a fraction, or an integer between limits.
@@ -47,14 +47,16 @@ int random_seed(lua_State* lua) {
 
 }  // namespace
 
-void replace_random(lua_State* lua, RandomNumbers& numbers, RedisLibrary& redis) {
-  lua_getglobal(lua, "math");
-  for (const luaL_Reg& function : {luaL_Reg{"random", random}, luaL_Reg{"randomseed", random_seed}}) {
+void replace_random(lua_State* lua, RandomNumbers& numbers, StepBudget& budget) {
+  const auto replace = [&](const char* name, lua_CFunction function) {
+    lua_pushlightuserdata(lua, &budget);
     lua_pushlightuserdata(lua, &numbers);
-    lua_pushlightuserdata(lua, &redis);
-    lua_pushcclosure(lua, function.func, 2);
-    lua_setfield(lua, -2, function.name);
-  }
+    lua_pushcclosure(lua, function, 2);
+    lua_setfield(lua, -2, name);
+  };
+  lua_getglobal(lua, "math");
+  replace("random", until_ended<random>);
+  replace("randomseed", until_ended<random_seed>);
   lua_pop(lua, 1);
 }
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "dataserver/lua/lua_api.h"
-#include "dataserver/lua/redis_library.h"
+#include "dataserver/lua/step_budget.h"
 
 namespace ringhold::lua {
 
@@ -26,7 +26,7 @@ class RandomNumbers {
   std::uint64_t state_ = 0x1234ABCD330E;
 };
 
-// Replaces both functions in the global table `math`. `numbers` and `redis` outlive the state.
-void replace_random(lua_State* lua, RandomNumbers& numbers, RedisLibrary& redis);
+// Replaces both functions in the global table `math`. `numbers` and `budget` outlive the state.
+void replace_random(lua_State* lua, RandomNumbers& numbers, StepBudget& budget);
 
 }  // namespace ringhold::lua

@@ -165,7 +165,7 @@ void RedisLibrary::push_os(lua_State* lua) {
 
 // Counts the seconds since its first call, and never goes back.
 int RedisLibrary::read_clock(lua_State* lua) {
-  require_final_run(lua);
+  budget_->require_final_run();
   const std::int64_t now_ms = host_->now_ms();
   clock_ms_ += std::max<std::int64_t>(now_ms - clock_read_at_ms_.value_or(now_ms), 0);
   clock_read_at_ms_ = now_ms;
@@ -178,12 +178,8 @@ void RedisLibrary::begin(ScriptHost& host) {
   resp_ = RespVersion::k2;
 }
 
-void RedisLibrary::require_final_run(lua_State* lua) {
-  if (host_ != nullptr && !host_->is_final_run()) raise_error_reply(lua, "ERR the script has to run again");
-}
-
 int RedisLibrary::write_log(lua_State* lua) {
-  require_final_run(lua);
+  budget_->require_final_run();
   return log_text(lua);
 }
 

@@ -24,8 +24,7 @@ class ScriptHost {
   virtual bool may_call(std::span<const std::string_view> /*args*/) { return true; }
   // The time in milliseconds, which goes on while the script runs.
   virtual std::int64_t now_ms() { return 0; }
-  // Asked before the script does something that must happen only once, such as drawing a random number. If
-  // the answer is false, the script gets an error instead, and the host runs it again from the start.
+  // See StepBudget::require_final_run. After answering false, the host runs the script again from the start.
   virtual bool is_final_run() { return true; }
 };
 
@@ -38,8 +37,7 @@ class RedisLibrary {
   // Before a script runs.
   void begin(ScriptHost& host);
   void end() { host_ = nullptr; }
-  // Raises a Lua error unless ScriptHost::is_final_run() is true.
-  void require_final_run(lua_State* lua);
+  bool is_final_run() const { return host_ == nullptr || host_->is_final_run(); }
   // Whether the script has asked for replies of RESP3.
   bool is_resp3() const { return resp_ == RespVersion::k3; }
 

@@ -58,7 +58,19 @@ int rep(lua_State* lua) {
   return 1;
 }
 
+// The text of a table, function or coroutine contains its address.
+int tostring(lua_State* lua) {
+  if (lua_topointer(lua, 1) != nullptr) budget_of(lua).require_final_run();
+  return call_replaced(lua);
+}
+
+int gcinfo(lua_State* lua) {
+  budget_of(lua).require_final_run();
+  return call_replaced(lua);
+}
+
 int collectgarbage(lua_State* lua) {
+  budget_of(lua).require_final_run();
   static constexpr const char* kOptions[] = {"stop", "restart",  "collect",    "count",
                                              "step", "setpause", "setstepmul", nullptr};
   const int option = luaL_checkoption(lua, 1, "collect", kOptions);
@@ -106,7 +118,9 @@ void replace_unsafe_functions(lua_State* lua, StepBudget& budget) {
   lua_pushvalue(lua, LUA_GLOBALSINDEX);
   replace_load_functions(lua, budget);
   replace_function<collectgarbage>(lua, "collectgarbage", budget);
+  replace_function<gcinfo>(lua, "gcinfo", budget);
   replace_function<tonumber>(lua, "tonumber", budget);
+  replace_function<tostring>(lua, "tostring", budget);
   remove_fields(lua, {"debug", "dofile", "getfenv", "io", "loadfile", "module", "newproxy", "os", "package",
                       "print", "require", "setfenv"});
   lua_getfield(lua, -1, "string");

@@ -29,6 +29,9 @@ class StepBudget {
   void look_at_clock() {
     if (is_time_up()) run_out();
   }
+  // Before something that must happen only once, or that may differ in a second run, such as drawing a random
+  // number. Throws ScriptEnded unless ScriptHost::is_final_run() is true.
+  virtual void require_final_run() {}
 
  protected:
   void refill(std::uint64_t steps) { left_ = steps; }

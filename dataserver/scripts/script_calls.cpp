@@ -85,8 +85,7 @@ void ScriptCalls::call_on_trial(std::span<const std::string_view> args, ReplyWri
   if (!has_failed_trial_ && !hooks_.on_call && found.row != nullptr && may_call_on_trial(*found.row) &&
       !check(*found.row, args)) {
     try {
-      if (execute(found, args, reply) && !has_failed_trial_ &&
-          !reply.out().view().substr(start).starts_with('-'))
+      if (execute(found, args, reply) && !reply.out().view().substr(start).starts_with('-'))
         return tried_.push_back(found.row);
     } catch (const ChangeRefused&) {
     }
@@ -100,11 +99,6 @@ void ScriptCalls::call_on_trial(std::span<const std::string_view> args, ReplyWri
 bool ScriptCalls::is_final_run() {
   if (context_.store.is_on_trial()) has_failed_trial_ = true;
   return !has_failed_trial_;
-}
-
-std::uint64_t ScriptCalls::next() {
-  has_failed_trial_ = true;
-  return 0;
 }
 
 void ScriptCalls::end(std::string_view reply) {
@@ -150,19 +144,18 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
   has_written_ = has_written_ || row.is_write();
   // Others may have selected theirs since the last call.
   context_.store.select(database_);
-  CommandContext one{
-      .args = args,
-      .reply = reply,
-      .store = context_.store,
-      .now = row.id == CommandId::kTime && now_ ? time_to_tell() : context_.now,
-      .seed = context_.store.is_on_trial() ? Seed(static_cast<Rng&>(*this)) : context_.seed.split(),
-      .clustered = context_.clustered,
-      .in_script = true,
-      .microseconds = context_.microseconds,
-      .writes = context_.writes,
-      .messages = context_.messages,
-      .subscribers = context_.subscribers,
-      .bounds = context_.bounds};
+  CommandContext one{.args = args,
+                     .reply = reply,
+                     .store = context_.store,
+                     .now = row.id == CommandId::kTime && now_ ? time_to_tell() : context_.now,
+                     .seed = context_.seed.split(),
+                     .clustered = context_.clustered,
+                     .in_script = true,
+                     .microseconds = context_.microseconds,
+                     .writes = context_.writes,
+                     .messages = context_.messages,
+                     .subscribers = context_.subscribers,
+                     .bounds = context_.bounds};
   const std::size_t start = reply.out().size();
   if (!run_nested(row, one)) return refuse(kNotAllowed);
   if (const std::string_view limit = own_limit_in(reply.out().view().substr(start), one); !limit.empty())

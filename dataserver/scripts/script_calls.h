@@ -21,7 +21,7 @@ namespace ringhold {
 // How a script fails its trial. No client gets this error: the script runs again.
 inline constexpr std::string_view kNeedsLog = "ERR the script needs the log";
 
-class ScriptCalls final : public lua::ScriptHost, private Rng {
+class ScriptCalls final : public lua::ScriptHost {
  public:
   enum class Outcome : std::uint8_t { kDone, kFailed, kRejected };
   // Each may be empty.
@@ -57,8 +57,6 @@ class ScriptCalls final : public lua::ScriptHost, private Rng {
   const CommandWrites* writes() const { return context_.writes; }
 
  private:
-  // Supplies the seeds of a trial's calls. A command that draws one fails the trial.
-  std::uint64_t next() override;
   void call_on_trial(std::span<const std::string_view> args, ReplyWriter& reply);
   // Writes the reply. False if the call is refused.
   bool execute(const CommandLookup& found, std::span<const std::string_view> args, ReplyWriter& reply);

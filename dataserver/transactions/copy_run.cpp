@@ -188,6 +188,9 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
     has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
                                   : record_command(row, args, reply, has_one_key);
+  } else if (row.id == CommandId::kXreadgroup && keys.size() == 1 && !reply.starts_with('-')) {
+    // The read finds nothing at the stream's shard either, but shows there that its consumer is alive.
+    writes_of(args[keys.front()]).add_command(args);
   }
   fail_if_too_large(reply);
 }

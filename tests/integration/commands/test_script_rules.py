@@ -177,3 +177,7 @@ def each_one_has_its_own_microsecond(place):
             assert len(set(times)) >= (20 if name == "alone" else 100), name
         twice = client.command("EVAL", "return {redis.call('TIME'), redis.call('TIME')}", 0)
         assert twice[0] == twice[1]
+        first, _, second = pipelined(client, [("MULTI",), ("TIME",), ("INFO",), ("TIME",), ("EXEC",)])[-1]
+        assert first == second
+        earlier, later = pipelined(client, [("EVAL", CALL, 1, "window", "TIME"), ("TIME",)])
+        assert list(map(int, earlier)) <= list(map(int, later))

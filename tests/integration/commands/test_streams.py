@@ -357,6 +357,7 @@ ATTEMPTS = {
     "poll": ("XREADGROUP", "GROUP", GROUP, "poll", "STREAMS", "orders", ">"),
     "wait": ("XREADGROUP", "GROUP", GROUP, "wait", "BLOCK", 1, "STREAMS", "orders", ">"),
     "wait_twice": ("XREADGROUP", "GROUP", GROUP, "wait_twice", "BLOCK", 1, "STREAMS", "refunds", "orders", ">", ">"),
+    "script": ("EVAL", "return redis.call('XREADGROUP', 'GROUP', ARGV[1], 'script', 'STREAMS', KEYS[1], '>')", 2, "orders", "refunds", GROUP),
     "claim": ("XCLAIM", "orders", GROUP, "claim", 0, "1-1"),
     "autoclaim": ("XAUTOCLAIM", "orders", GROUP, "autoclaim", 0, "0"),
 }

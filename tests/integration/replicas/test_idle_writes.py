@@ -93,6 +93,8 @@ CHANCES = {
     "math_random": "math.random(10) == 1",
     "srandmember": "redis.call('SRANDMEMBER', KEYS[2]) == '0'",
     "time": "redis.call('TIME')[2] % 10 == 0",
+    "address": "tonumber(redis.sha1hex(tostring({}) .. ARGV[1]):sub(1, 6), 16) % 10 == 0",
+    "memory": "tonumber(redis.sha1hex(collectgarbage('count') .. ARGV[1]):sub(1, 6), 16) % 10 == 0",
 }
 
 
@@ -102,8 +104,8 @@ def a_script_keeps_its_chance_of_writing(condition):
     script = f"if {condition} then redis.call('INCR', KEYS[1]) end"
     with durable_standalone() as server, server.connect() as client:
         eventually(lambda: client.command("SADD", "{k}digits", *range(10)) == 10, "the server takes writes")
-        for _ in range(1000):
-            assert client.command("EVAL", script, 2, "{k}count", "{k}digits") is None
+        for call in range(1000):
+            assert client.command("EVAL", script, 2, "{k}count", "{k}digits", call) is None
         assert 43 <= int(client.command("GET", "{k}count")) <= 157
 
 
