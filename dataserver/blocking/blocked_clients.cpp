@@ -75,7 +75,6 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(kMalformedTurn)});
     return deliver_outcomes_soon();
   }
-  record_read_attempt(store_, command, held.database, shard_.log_time());
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
   const CommandRow& row = *command.row;
@@ -85,11 +84,13 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   if (command.is_take_turn) {
     queues_.wake(id);
   } else if (command.offer && row.is_write()) {
+    record_read_attempt(store_, command, held.database, shard_.log_time());
     offers_->begin(id, command);
   } else {
     client.runs_as_sent = queues_.queues_of(id).empty() || must_follow_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
                           reads_pending_entries(id) || !error_instead_of_wait(id, row, command.args).empty();
+    if (!client.runs_as_sent) record_read_attempt(store_, command, held.database, shard_.log_time());
     if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_claimable(id) == 0) {
       queues_.wake(id);
     } else {

@@ -169,17 +169,19 @@ void select_claims(const CommandContext& context, const StreamRead& arguments,
   if (arguments.limit > 0) part.count = std::min(part.count, arguments.limit - part.claimed.size());
 }
 
-// What `id` asks for. False after replying with an error.
-bool add_group_part(CommandContext& context, const StreamRead& arguments, std::string_view key,
-                    std::string_view id, std::deque<StreamPart>& parts, LastSelected& selected) {
+// Adds what `id` asks for, if anything. Returns the group, or null after replying with an error.
+StreamGroup* add_group_part(CommandContext& context, const StreamRead& arguments, std::string_view key,
+                            std::string_view id, std::deque<StreamPart>& parts, LastSelected& selected) {
   StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kRead)};
-  if (reply_if_wrong_type(context, part.stream)) return false;
+  if (reply_if_wrong_type(context, part.stream)) return nullptr;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
-  if (part.group == nullptr) return fail(context, no_group_to_read_error(key, *arguments.group));
-  part.group->record_attempt(arguments.consumer, context.now);
+  const auto refuse = [&context](std::string_view error) -> StreamGroup* {
+    context.reply.error(error);
+    return nullptr;
+  };
+  if (part.group == nullptr) return refuse(no_group_to_read_error(key, *arguments.group));
   if (id == "$") {
-    return fail(
-        context,
+    return refuse(
         "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
         "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return "
         "an empty result set.");
@@ -192,22 +194,22 @@ bool add_group_part(CommandContext& context, const StreamRead& arguments, std::s
     if (arguments.claims_idle_ms) {
       const std::size_t indexed = part.group->has_idle_index() ? 0 : part.group->pending().size();
       if (indexed > 0 && CommandRoom(context).refuses_value(indexed * StreamGroup::kIdleIndexBytes))
-        return false;
+        return nullptr;
       select_claims(context, arguments, parts, part);
     }
-    if (part.count == 0 && part.claimed.empty()) return true;
+    if (part.count == 0 && part.claimed.empty()) return part.group;
     // A log of a lower level has delivered the same entries again.
     if (part.count > 0 && arguments.keys.size() > 1 && context.store.level() >= kLevelOfRedis74)
       selected[part.group] = entries.at(part.from + part.count - 1).id;
     parts.push_back(part);
-    return true;
+    return part.group;
   }
-  if (!after) return fail(context, errors::kStreamId);
+  if (!after) return refuse(errors::kStreamId);
   part.is_history = true;
   if (const StreamConsumer* consumer = part.group->consumer(arguments.consumer); consumer != nullptr)
     part.select(consumer->pending, *after, arguments.limit);
   parts.push_back(part);
-  return true;
+  return part.group;
 }
 
 void xread(CommandContext& context) {
@@ -261,9 +263,12 @@ void xreadgroup(CommandContext& context) {
     return context.reply.error(errors::kSyntax);
   std::deque<StreamPart> parts;
   LastSelected selected;
-  for (std::size_t i = 0; i < arguments->keys.size(); ++i) {
-    if (!add_group_part(context, *arguments, arguments->keys[i], arguments->ids[i], parts, selected)) return;
+  std::vector<StreamGroup*> groups(arguments->keys.size());
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    groups[i] = add_group_part(context, *arguments, arguments->keys[i], arguments->ids[i], parts, selected);
+    if (groups[i] == nullptr) return;
   }
+  for (StreamGroup* group : groups) group->record_attempt(arguments->consumer, context.now);
   if (parts.empty()) return context.reply.null_array();
   if (!CommandRoom(context).refuses_value(bytes_to_deliver(*arguments, parts)))
     reply_group(context, *arguments, parts);

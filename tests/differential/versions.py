@@ -96,7 +96,10 @@ class Redis74(Version):
         if words[0] != b"XREADGROUP" or b"GROUP" not in words[:-2] or b"STREAMS" not in words:
             return []
         names, streams = (args[words.index(word) + 1 :] for word in (b"GROUP", b"STREAMS"))
-        return [[b"XGROUP", b"CREATECONSUMER", key, *names[:2]] for key in streams[: len(streams) // 2]]
+        keys = streams[: len(streams) // 2]
+        # Exempt by docs/redis-compatibility.md: "still resets its consumer's idle in the other streams"
+        attempts = [[b"XCLAIM", key, *names[:2], b"0", b"0-0"] for key in keys if len(keys) > 1]
+        return [[b"XGROUP", b"CREATECONSUMER", key, *names[:2]] for key in keys] + attempts
 
     def as_compared(self, args, reply):
         name = args[0].upper()
