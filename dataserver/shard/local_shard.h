@@ -157,8 +157,8 @@ class LocalShard {
 
   // --- reads: `fresh_now` must have been read from the clock after the request arrived ---
   // Returns true if reading the slot now would overtake a write of `sender`, or reveal an uncommitted write.
-  // A write to another slot counts if the shard has the whole database. `slot` is nullopt for a read of several
-  // slots.
+  // A write to another slot counts if the shard has the whole database. `slot` is nullopt for a read of
+  // several slots.
   virtual bool follows_write(std::uint64_t /*sender*/, std::optional<Slot> /*slot*/) const { return false; }
   // Returns false if this server is a leader without a valid lease. The caller must then call confirm_reads()
   // before it reads. See Replica.
