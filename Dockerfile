@@ -1,13 +1,17 @@
 # One image with the two servers, the client and ringhold-transfer; docker-compose.yml makes a cluster of it, docs/containers.md tells the rest.
 # For the classic builder and BuildKit alike, so neither may be taken for granted: no cache mounts, no here-documents.
 ARG BASE=debian:bookworm-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${BASE} AS build
 SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
 WORKDIR /src
 # The packages first: a change of the sources does not install them anew.
-COPY scripts/install.sh scripts/
-RUN source scripts/install.sh && require_packages "the build" "${RINGHOLD_BUILD_PACKAGES[@]}"
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY scripts/install.sh scripts/install-toolchain scripts/
+RUN scripts/install-toolchain && source scripts/install.sh && require_packages "the build" "${RINGHOLD_BUILD_PACKAGES[@]}"
 COPY . .
 # What the final image has to install is read off the binaries, so that it is written down nowhere.
 RUN root=$PWD; source scripts/install.sh && source scripts/build.sh && \

@@ -1,4 +1,4 @@
-# The libraries of others. A version is named only where the code needs it; Ubuntu 22.04 has them all.
+# The libraries of others. A version is named only where the code needs it.
 find_package(Threads REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(nlohmann_json 3.10 REQUIRED)

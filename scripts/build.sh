@@ -60,6 +60,10 @@ cached() { sed -n "s/^$2:[A-Z]*=//p" "$1/CMakeCache.txt"; }
 configure() {
   local preset=$1 directory said generator=Ninja
   shift
+  if ! command -v cmake >/dev/null || ! command -v c++ >/dev/null; then
+    echo "the build needs GCC 16 and CMake 4.4; on Debian, scripts/install-toolchain installs them" >&2
+    return 1
+  fi
   directory=$(build_directory "$preset")
   wait_for_background_build "$directory"
   # A build tree that was copied together with its checkout belongs to another place.

@@ -3,9 +3,9 @@
 # An ITEM is a package, or command=package where any source of the command will do (nodejs from elsewhere
 # brings its own npm, for instance). Silent when nothing is missing.
 
-# What the build needs. Tests add theirs in tests/run.
+# What the build needs besides GCC 16 and CMake 4.4, which Debian does not have. Tests add theirs in tests/run.
 RINGHOLD_BUILD_PACKAGES=(
-  c++=g++ cmake=cmake ninja=ninja-build pkg-config=pkg-config openssl=openssl
+  strip=binutils ninja=ninja-build pkg-config=pkg-config openssl=openssl
   libssl-dev libuv1-dev nlohmann-json3-dev libcereal-dev libxxhash-dev liblz4-dev libcli11-dev libfmt-dev
   libboost-dev libboost-context-dev libjemalloc-dev liblua5.1-0-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev
 )
@@ -53,10 +53,11 @@ require_commands() {
   exit 1
 }
 
-# packaged_libraries PROGRAM...: "PACKAGE PATH" of each library that these programs load, one per line.
+# packaged_libraries PROGRAM...: "PACKAGE PATH" of each library that these programs load, one per line. The C++ runtime is
+# left out: only Debian's libraries load it, and the one that they find here may be the compiler's, which no package has.
 packaged_libraries() {
   local libraries library owners package
-  mapfile -t libraries < <(ldd "$@" | awk '$2 == "=>" { print $3 ~ /^\// ? $3 : $1 }' | sort -u)
+  mapfile -t libraries < <(ldd "$@" | awk '$2 == "=>" && $1 !~ /^lib(stdc\+\+|gcc_s)\./ { print $3 ~ /^\// ? $3 : $1 }' | sort -u)
   # What the linker finds in /lib may be packaged in /usr/lib, and the other way round.
   owners=$(dpkg-query --search "${libraries[@]}" "${libraries[@]/#//usr}" "${libraries[@]#/usr}" 2>/dev/null || true)
   for library in "${libraries[@]}"; do

@@ -31,11 +31,19 @@ jobs:
       # Tests leave servers to process 1, make namespaces, and start a container engine, whose files cannot lie on an overlay.
       options: --init --privileged --volume /tmp
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates bzip2 libatomic1
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # tests read the commits of earlier releases
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: scripts/install-toolchain
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: .ci/run ${{ matrix.part }} --turn ${{ matrix.turn }}
 
   package:
@@ -47,10 +55,15 @@ jobs:
     timeout-minutes: 60
     container: debian:${{ matrix.debian }}
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates bzip2 libatomic1
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: scripts/install-toolchain
       # The tarball of the older system runs on both.
       - run: scripts/package ${{ matrix.debian != 'bookworm' && '--only debs' || '' }}
       - uses: actions/upload-artifact@v4

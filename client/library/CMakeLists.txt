@@ -38,10 +38,12 @@ set_target_properties(ringhold_client PROPERTIES
   EXPORT_NAME client
   OUTPUT_NAME ringhold-client
   POSITION_INDEPENDENT_CODE ON
+  CXX_SCAN_FOR_MODULES OFF
   CXX_VISIBILITY_PRESET hidden
   VISIBILITY_INLINES_HIDDEN ON)
 ringhold_compile_in_batches(ringhold_client)
-target_compile_features(ringhold_client PUBLIC cxx_std_20)
+# A program that uses the library need not be written in the same standard.
+target_compile_features(ringhold_client PRIVATE cxx_std_23 INTERFACE cxx_std_20)
 target_include_directories(ringhold_client PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>)
 target_link_libraries(ringhold_client PRIVATE $<BUILD_INTERFACE:ringhold_flags> OpenSSL::SSL OpenSSL::Crypto)
 ringhold_optimise(ringhold_client warm)

@@ -29,7 +29,8 @@ std::optional<milliseconds> time_in(const ReplyValue& reply) {
 }  // namespace
 
 Result<void> Stamper::introduce(Connection& connection) {
-  const auto time = connection.call(std::vector<std::string>{"TIME"});
+  static const std::vector<std::string> ask_for_time = {"TIME"};
+  const auto time = connection.call(ask_for_time);
   if (!time) return time.error();
   const std::optional<milliseconds> now = time_in(*time);
   if (!now) return Error{"exactly_once: the server does not say what time it is"};

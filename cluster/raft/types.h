@@ -15,7 +15,6 @@ namespace ringhold::raft {
 // An election term; 0 before the first election.
 struct Term {
   std::uint64_t value = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Term&) const = default;
   Term next() const { return {value + 1}; }
 };
@@ -23,7 +22,6 @@ struct Term {
 // The first entry of a log has index 1; 0 is the place before it.
 struct LogIndex {
   std::uint64_t value = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const LogIndex&) const = default;
   LogIndex next() const { return {value + 1}; }
   // Precondition: not 0.
@@ -33,7 +31,6 @@ struct LogIndex {
 // A replica's identity: a random number that is created with its data directory and never reused.
 struct ReplicaId {
   Id128 value;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const ReplicaId&) const = default;
 };
 

@@ -29,7 +29,6 @@ namespace ringhold {
 struct TopologyVersion {
   std::uint64_t generation = 0;
   Epoch epoch;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const TopologyVersion&) const = default;
   bool is_none() const { return epoch.value == 0; }
   std::string text() const;  // "1.7": generation.epoch
@@ -178,7 +177,6 @@ std::string why_revision_refused(const Topology& current, const ServersFile& fil
 struct MoveAttempt {
   std::uint64_t term = 0;  // of the leader that makes it
   std::uint64_t count = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const MoveAttempt&) const = default;
 };
 

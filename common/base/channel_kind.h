@@ -32,7 +32,6 @@ struct ChannelName {
   ChannelKind kind = ChannelKind::kChannel;
   Database home;  // Tenant::home of the tenant that it belongs to, else 0. It has the channel's slot
   std::string text;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const ChannelName&) const = default;
 };
 

@@ -22,7 +22,6 @@ inline constexpr TenantId kNoTenant = 0;
 
 struct Database {
   std::uint8_t number = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Database&) const = default;
   bool is_whole() const { return number != 0; }
   bool is_for_tenants() const { return number > kSharedDatabases; }

@@ -16,21 +16,18 @@ inline constexpr std::uint32_t kSlotCount = 16384;
 // A hash slot, 0..16383, as in Redis Cluster; those of whole databases follow (slot.h).
 struct Slot {
   std::uint16_t value = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Slot&) const = default;
 };
 
 // The version of a topology within one generation of its cluster; 0 means "none yet".
 struct Epoch {
   std::uint64_t value = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Epoch&) const = default;
 };
 
 // A random 128-bit identity (cluster, shard, replica). All zero means "none".
 struct Id128 {
   std::array<std::uint8_t, 16> bytes{};
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Id128&) const = default;
   bool is_none() const { return *this == Id128{}; }
   std::string hex() const;  // 32 lower-case hex digits

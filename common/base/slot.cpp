@@ -47,7 +47,7 @@ inline std::uint16_t finish(std::uint64_t state) {
 std::uint64_t load_block(const char* bytes) {
   std::uint64_t block = 0;
   std::memcpy(&block, bytes, kBlock);
-  return std::endian::native == std::endian::little ? __builtin_bswap64(block) : block;
+  return std::endian::native == std::endian::little ? std::byteswap(block) : block;
 }
 
 // Fewer bytes than that in the same way, with zeros above them.

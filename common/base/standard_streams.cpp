@@ -99,8 +99,7 @@ class OutputQueue {
     std::unique_lock lock(mutex_);
     text_being_written_.clear();
     changed_.notify_all();
-    // wait() would need the libstdc++ of GCC 12, which RHEL 9 does not have.
-    while (queued_text_.empty()) changed_.wait_for(lock, std::chrono::hours(1));
+    changed_.wait(lock, [this] { return !queued_text_.empty(); });
     queued_text_.swap(text_being_written_);
     const std::uint64_t dropped = std::exchange(dropped_lines_, 0);
     lock.unlock();

@@ -30,7 +30,7 @@ std::uint64_t crc64(std::string_view bytes, std::uint64_t crc) {
   for (; bytes.size() >= sizeof crc; bytes.remove_prefix(sizeof crc)) {
     std::uint64_t word = 0;
     std::memcpy(&word, bytes.data(), sizeof word);
-    if constexpr (std::endian::native == std::endian::big) word = __builtin_bswap64(word);
+    if constexpr (std::endian::native == std::endian::big) word = std::byteswap(word);
     word ^= crc;
     crc = t[7][word & 0xFFU] ^ t[6][word >> 8U & 0xFFU] ^ t[5][word >> 16U & 0xFFU] ^
           t[4][word >> 24U & 0xFFU] ^ t[3][word >> 32U & 0xFFU] ^ t[2][word >> 40U & 0xFFU] ^

@@ -28,7 +28,6 @@ inline constexpr std::uint64_t kEntryFieldsMax = 1024 * limits::kKiB;
 struct EntryId {
   std::uint64_t ms = 0;
   std::uint64_t number = 0;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const EntryId&) const = default;
 };
 

@@ -44,7 +44,7 @@ class EightBytes {
  public:
   explicit EightBytes(const char* bytes) {
     std::memcpy(&word_, bytes, sizeof word_);
-    if constexpr (std::endian::native == std::endian::big) word_ = __builtin_bswap64(word_);
+    if constexpr (std::endian::native == std::endian::big) word_ = std::byteswap(word_);
   }
   // These functions return a mask of the matching bytes, and masks may be combined with `|`. Only the first
   // match in a mask is reliable.

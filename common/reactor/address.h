@@ -20,7 +20,6 @@ struct Address {
   bool is_named() const {
     return host.find(':') == std::string::npos && host.find_first_not_of("0123456789.") != std::string::npos;
   }
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Address&) const = default;
 };
 

@@ -14,7 +14,6 @@ struct StreamId {
   std::uint64_t number = 0;
 
   bool is_zero() const { return ms == 0 && number == 0; }
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const StreamId&) const = default;
 
   std::string text() const { return std::to_string(ms) + '-' + std::to_string(number); }

@@ -37,7 +37,6 @@ struct QueueName {
   NamedKey key;  // Declared first, so that all queues of a key sort next to each other.
   QueueKind kind = QueueKind::kList;
   std::string group;  // The consumer group. Empty unless `kind` is kStreamGroup.
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const QueueName&) const = default;
 };
 

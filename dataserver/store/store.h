@@ -121,7 +121,6 @@ struct ExpirySlice {
 struct NamedKey {
   Database database;
   std::string name;
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const NamedKey&) const = default;
 };
 

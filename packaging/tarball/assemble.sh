@@ -2,9 +2,6 @@
 #
 # The folder has the layout of a built checkout, so that the scripts and the manual's commands work in it unchanged.
 
-# These stay the system's. glibc cannot be moved, and Debian's libstdc++ would ask for a newer glibc than the programs do.
-SYSTEM_PACKAGES=" libc6 libgcc-s1 libstdc++6 "
-
 # copy_programs BUILD TREE: ours into bin, and those that make-certs and make-secrets run into libexec.
 copy_programs() {
   local name
@@ -17,12 +14,12 @@ copy_programs() {
   ln -s ../bin "$2/build/bin"
 }
 
-# copy_libraries TREE: all that its programs load.
+# copy_libraries TREE: all that its programs load. Debian's libstdc++ would ask for a newer glibc than the programs do, so it is not among them.
 copy_libraries() {
   local programs=("$1"/{bin,libexec}/*) libraries library package program
   libraries=$(packaged_libraries "${programs[@]}")
   while read -r package library; do
-    [[ $SYSTEM_PACKAGES != *" $package "* ]] || continue
+    [[ $package != libc6 ]] || continue # glibc cannot be moved
     install -D -m 644 --target-directory="$1/lib/ringhold" "$library"
     copy_licence "$1" "$package"
   done <<<"$libraries"

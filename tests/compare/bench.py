@@ -95,7 +95,7 @@ def compiled(name, folder, shared=False):
     source, program = HERE / f"{name}.cpp", folder / name
     if not program.exists() or program.stat().st_mtime < max(path.stat().st_mtime for path in (source, *HERE.glob("*.h"))):
         program.parent.mkdir(parents=True, exist_ok=True)
-        flags = ["-std=c++20", "-O2", "-Wall", "-Wextra", "-o", program, source]
+        flags = ["-std=c++23", "-O2", "-Wall", "-Wextra", "-o", program, source]
         flags += ["-shared", "-fPIC"] if shared else ["-lssl", "-lcrypto", "-ljemalloc"]
         ended = subprocess.run(["c++", *flags], capture_output=True, text=True, check=False)
         if ended.returncode != 0:

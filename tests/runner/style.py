@@ -9,8 +9,8 @@ import time
 import tidy
 from process import run
 
-# clang-format's and clang-tidy's opinions change with their version; this one is the project's.
-CLANG_VERSION = 14
+# clang-format's and clang-tidy's opinions change with their version; these are the project's.
+CLANG_VERSIONS = {"clang-format": 14, "clang-tidy": 22}
 # E203 and W503 contradict the form that the scripts have; E731: a lambda may have a name.
 FLAKE8_OPTIONS = ("--max-line-length=160", "--extend-ignore=E203,W503,E731")
 PYTHON_SCRIPT = re.compile(rb"#!.*\bpython")
@@ -186,11 +186,12 @@ def clang_version(program):
 
 def clang_tool(report, case, tool):
     """The program of the project's version, or None after having said why the case is skipped."""
-    for program in (f"{tool}-{CLANG_VERSION}", tool):
+    wanted = CLANG_VERSIONS[tool]
+    for program in (f"{tool}-{wanted}", tool):
         version = clang_version(program)
-        if version == CLANG_VERSION:
+        if version == wanted:
             return program
-    report.skipped(case, f"needs {tool} {CLANG_VERSION}, here is {version or 'none'}")
+    report.skipped(case, f"needs {tool} {wanted}, here is {version or 'none'}")
     return None
 
 

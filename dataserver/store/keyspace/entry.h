@@ -57,7 +57,6 @@ struct HashOrder {
   std::uint32_t rest() const {
     return static_cast<std::uint32_t>(value & ((std::uint64_t{1} << kRestBits) - 1));
   }
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const HashOrder&) const = default;
 };
 

@@ -38,7 +38,6 @@ struct ScanPosition {
   }
   HashOrder order() const { return {hash << (HashOrder::kBits - kHashBits)}; }
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const ScanPosition&) const = default;
 };
 

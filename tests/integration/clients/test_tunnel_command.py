@@ -23,7 +23,7 @@ const url = process.env.REDIS_URL;
   await new (require('ioredis'))(url).incr('n');
   await (await require('redis').createClient({url}).connect()).incr('n');
   for (const RESP of [2, 3]) {
-    const client = await require('redis-client-5').createClient({url, RESP}).connect();
+    const client = await require('redis').createClient({url, RESP}).connect();
     await client.reset();
     await client.incr('n');
   }

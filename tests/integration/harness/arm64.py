@@ -6,7 +6,7 @@ import platform
 import shlex
 import shutil
 
-from harness import workspace
+from harness import aside, workspace
 from harness.case import Skip
 from harness.debian import APT_SETTINGS, mirror, require_root_on_debian
 from harness.processes import run
@@ -53,10 +53,11 @@ def make_sysroot():
 def configure():
     if platform.machine() != "x86_64":
         raise Skip("cross-compiles from x86-64")
-    require_root_on_debian("aarch64-linux-gnu-g++", "qemu-aarch64", "mmdebstrap")
+    require_root_on_debian("qemu-aarch64", "mmdebstrap")
+    compiler = aside.from_conda("gcc-arm64", "gxx_impl_linux-aarch64=16") / "aarch64-conda-linux-gnu-g++"
     make_sysroot()
     # -Og compiles fastest.
-    options = [f"-DCMAKE_SYSROOT={SYSROOT}", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DNDEBUG"]
+    options = [f"-DCMAKE_CXX_COMPILER={compiler}", f"-DCMAKE_SYSROOT={SYSROOT}", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DNDEBUG"]
     checked("cmake", "-G", "Ninja", "-B", TREE, "--toolchain", workspace.ROOT / "cmake" / "arm64.cmake", *options)
 
 

@@ -102,15 +102,17 @@ class Engine:
         return result.stdout
 
     def import_base(self, root, dockerfile):
-        """Makes the system in `root` the base image of that Dockerfile, so that no registry is needed. Returns its name.
+        """Makes the system in `root` every image that this Dockerfile starts from, so that no registry is needed. Returns the first name.
 
         Skips the case unless a container of it starts, publishes a port, and is found by its name."""
-        base = re.search(r"^ARG BASE=(.*)", dockerfile.read_text(), re.MULTILINE)[1]
+        base, *others = re.findall(r"^ARG \w+=(.*)", dockerfile.read_text(), re.MULTILINE)
         archive = self.folder / "base.tar"
         subprocess.run(["tar", "-C", root, "--exclude=*.deb", "-cf", archive, "."], check=True, timeout=120)
         probe = ["--network=probe", "--name=probe", f"--publish=127.0.0.1:{workspace.free_port()}:9443"]
         try:
             self.docker("import", "-c", 'CMD ["bash"]', archive, base)
+            for name in others:
+                self.docker("tag", base, name)
             self.docker("network", "create", "probe")
             self.docker("run", "--rm", *probe, base, "getent", "ahostsv4", "probe")
             self.docker("network", "rm", "probe")

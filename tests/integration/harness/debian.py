@@ -39,6 +39,17 @@ def bootstrap(suite, root, packages=()):
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")
 
 
+def lend_micromamba(root):
+    """Gives the system in `root` this machine's micromamba, with the certificates and settings by which it reaches conda-forge."""
+    program = shutil.which("micromamba")
+    if not program:
+        raise Skip("needs micromamba, to install GCC and CMake from conda-forge")
+    shutil.copy(program, root / "bin")
+    for path in map(Path, ("/etc/conda", "/usr/local/share/ca-certificates")):
+        if path.exists():
+            shutil.copytree(path, root / path.relative_to("/"), dirs_exist_ok=True)
+
+
 def essential_packages(*others):
     """Those that every Debian has and these, with the installed ones that they depend on."""
     listed = run(["dpkg-query", "--show", "--showformat=${Architecture};${Package};${Essential};${Pre-Depends}, ${Depends}\n"]).stdout
@@ -66,6 +77,7 @@ def essential_root(*others):
     copied = run(["cp", "--parents", "--no-dereference", "--preserve=mode", "--target-directory", root, *files], 120, cwd="/")
     assert copied.returncode == 0, copied.stderr
     # The packages' scripts would make these.
+    assert run(["ldconfig", "-r", root]).returncode == 0
     (root / "usr/bin/awk").symlink_to("mawk")
     (root / "etc/passwd").write_text("root:*:0:0::/:/bin/sh\n")
     (root / "etc/group").write_text("root:*:0:\n")

@@ -163,7 +163,7 @@ def the_client_library_cannot_use_more_of_fmt_than_it_brings():
 
 
 # Stands in for the project. Its build ends when the file `go` has appeared, and copies that file if it is not empty.
-SLOW_PROJECT = """cmake_minimum_required(VERSION 3.22)
+SLOW_PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(slow NONE)
 add_custom_target(ringhold-transfer VERBATIM
   COMMAND timeout 50 sh -c "until test -e go; do sleep 0.02; done" COMMAND test -s go COMMAND install go bin/ringhold-transfer)

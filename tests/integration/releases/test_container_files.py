@@ -126,7 +126,7 @@ def certificates_cover_the_services():
 def dockerfile_works_with_both_builders():
     assert not ONE_BUILDER_ONLY.search(dockerfile()), ONE_BUILDER_ONLY.search(dockerfile())
     stages = re.findall(r"^FROM (\S+)(?: AS (\w+))?$", dockerfile(), re.MULTILINE)
-    assert stages == [("${BASE}", "build"), ("${BASE}", "")], stages
+    assert stages == [("${MICROMAMBA}", "micromamba"), ("${BASE}", "build"), ("${BASE}", "")], stages
     assert "ARG BASE=debian:bookworm-slim\n" in dockerfile()
     final = dockerfile().split("FROM ${BASE}\n")[1]
     for line in ("USER ringhold", "STOPSIGNAL SIGTERM", "HEALTHCHECK ", "LABEL "):

@@ -16,7 +16,7 @@ from harness.case import case, note
 from harness.certs import CertSet
 from harness.cluster import Node
 from harness.containers import Composed, Engine, clean_checkout, give_to, require_engine
-from harness.debian import bootstrap, essential_root, require_root_on_debian
+from harness.debian import bootstrap, essential_root, lend_micromamba, require_root_on_debian
 from harness.namespaces import loopback_only
 from harness.wait import eventually
 
@@ -45,6 +45,7 @@ def a_cluster_from_a_clean_checkout():
     require_root_on_debian("debootstrap")
     root = workspace.new_folder("debian") / "root"
     bootstrap("bookworm", root)
+    lend_micromamba(root)
     with demo(clean_checkout(owner=HOST_USER), root) as (cluster, host):
         started = time.monotonic()
         cluster.compose(*readme.compose_commands()[0], timeout=300)

@@ -6,7 +6,7 @@ import shutil
 from harness import workspace
 from harness.case import case, note
 from harness.containers import clean_checkout
-from harness.debian import bootstrap, require_root_on_debian, run_inside
+from harness.debian import bootstrap, lend_micromamba, require_root_on_debian, run_inside
 
 MINUTES_MAX = 90
 
@@ -16,11 +16,12 @@ def the_quick_suites_pass_on_a_fresh_system():
     require_root_on_debian("debootstrap")
     root = workspace.new_folder("debian") / "root"
     bootstrap("trixie", root)
+    lend_micromamba(root)
     shutil.move(clean_checkout(0), root / "srv" / "ringhold")
     port = workspace.free_port(5) + 1
     # The backup has to wait for ringhold-transfer.
     first_steps = f"cluster/up --shards 3 --port {port} --detach; build/bin/ringhold -p {port} backup /srv/archive; cluster/down"
-    result = run_inside(root, f"cd /srv/ringhold; {first_steps}; tests/run", MINUTES_MAX * 60)
+    result = run_inside(root, f"cd /srv/ringhold; scripts/install-toolchain; {first_steps}; tests/run", MINUTES_MAX * 60)
     said = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
     assert result.returncode == 0, f"{result.stderr[-3000:]}\n{said}"
     assert re.search(r"^[1-9]\d* passed, 0 failed\Z", said, re.MULTILINE), said

@@ -48,7 +48,7 @@ def another_project_takes_in_the_library():
     folder = workspace.new_folder("other")
     shutil.copy(workspace.ROOT / "client" / "example" / "example.cpp", folder)
     (folder / "CMakeLists.txt").write_text(
-        "cmake_minimum_required(VERSION 3.22)\nproject(other LANGUAGES CXX)\ninclude(FetchContent)\n"
+        "cmake_minimum_required(VERSION 4.4)\nproject(other LANGUAGES CXX)\ninclude(FetchContent)\n"
         f'FetchContent_Declare(ringhold GIT_REPOSITORY "file://{workspace.ROOT}" GIT_TAG HEAD)\n'
         "FetchContent_MakeAvailable(ringhold)\n"
         "add_executable(example example.cpp)\ntarget_link_libraries(example PRIVATE ringhold::client)\n"

@@ -1,4 +1,4 @@
-"""A plain cmake, build and ctest without Debian's libraries: with conda-forge's newest, and with versions as old as Ubuntu 22.04's."""
+"""A plain cmake, build and ctest without Debian's libraries: with conda-forge's newest, and with the oldest that the manual allows."""
 
 import os
 import re
@@ -11,7 +11,7 @@ from harness.processes import run
 ANY_VERSION = ("make", "pkg-config", "openssl>=3", "cereal", "xxhash", "lz4-c", "pugixml", "zlib", "jemalloc")
 PACKAGES = {
     "newest": ("gxx", "cmake", "fmt", "libboost-devel", "cli11", "nlohmann_json", "libcurl", "libuv", "doctest"),
-    "oldest": ("gxx=11", "cmake=3.22", "fmt=8.1", "boost-cpp=1.74", "cli11<2.4", "nlohmann_json=3.10", "libcurl=7.81", "libuv=1.43"),
+    "oldest": ("gxx=16", "cmake=4.4", "fmt=8.1", "boost-cpp=1.74", "cli11<2.4", "nlohmann_json=3.10", "libcurl=7.81", "libuv=1.43"),
 }
 
 

@@ -25,7 +25,7 @@ TopologyPtr topology(std::uint64_t epoch, std::uint16_t owner) {
   value->version = {1, Epoch{epoch}};
   value->shards = {{"a", {}, 1, {kA}}, {"b", {}, 1, {kB}}};
   value->slots.fill(owner);
-  value->authority = std::string("a");  // GCC 12 sees a wild memcpy in assign(const char*): its bug 105651
+  value->authority = "a";
   return value;
 }
 

@@ -1,7 +1,7 @@
 // express-session with connect-redis: visitors fill their baskets, log out and come back.
 'use strict';
 const http = require('node:http');
-const { default: RedisStore } = require('connect-redis');
+const { RedisStore } = require('connect-redis');
 const session = require('express-session');
 const { main, nodeRedis, sideBySide } = require('./common.cjs');
 

@@ -1,5 +1,5 @@
 # Built by test_client_library.py against the installed package alone, as an outside project would be.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(ringhold-probe LANGUAGES CXX)
 
 find_package(ringhold 0.1 REQUIRED) # a project that was written for the first release still builds

@@ -2,7 +2,7 @@
 // how many reads the cache has answered.
 const fs = require('node:fs');
 const readline = require('node:readline');
-const {createClient, BasicClientSideCache} = require('redis-client-5');
+const {createClient, BasicClientSideCache} = require('redis');
 
 async function main() {
   const file = name => fs.readFileSync(process.env['RINGHOLD_' + name]);

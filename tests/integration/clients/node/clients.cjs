@@ -74,7 +74,7 @@ const programs = {
     assert.equal(await client.ping(), 'PONG');
     await useNodeRedis(client);
     let scanned = 0;
-    for await (const key of client.scanIterator({ MATCH: 'n:*', COUNT: 10 })) scanned += key.length > 0;
+    for await (const keys of client.scanIterator({ MATCH: 'n:*', COUNT: 10 })) scanned += keys.length;
     assert.ok(scanned > 0);
     await client.quit();
   },
