@@ -17,6 +17,7 @@ COPY . .
 RUN root=$PWD; source scripts/install.sh && source scripts/build.sh && \
     configure release -DRINGHOLD_TESTS=OFF && compile release ringhold ringhold-transfer ringhold-proxy ringhold-dataserver && \
     install -D --strip --target-directory=/out/bin build/bin/ringhold build/bin/ringhold-{transfer,proxy,dataserver} && \
+    copy_compiler_runtime /out/lib build/bin/ringhold && \
     runtime_packages /out/bin/* >/out/packages && \
     install -m 755 certs/make-certs containers/prepare containers/make-secrets /out/bin/
 
@@ -25,14 +26,16 @@ LABEL org.opencontainers.image.title="Ringhold" \
       org.opencontainers.image.description="A Redis-compatible, TLS-only, in-memory key-value cluster" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /out/packages /usr/share/ringhold/packages
+COPY --from=build /out/lib/ /usr/local/lib/
 # openssl is for make-certs, curl for make-secrets, ca-certificates for backups to S3.
 RUN apt-get update && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openssl curl ca-certificates $(cat /usr/share/ringhold/packages) && \
+    ldconfig && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log && \
     groupadd --gid 10001 ringhold && \
     useradd --uid 10001 --gid ringhold --home-dir /ringhold --no-create-home --shell /usr/sbin/nologin ringhold && \
     install -d -o ringhold -g ringhold -m 700 /ringhold/certs /ringhold/admin-certs /ringhold/data /ringhold/backups
-COPY LICENSE /usr/share/doc/ringhold/LICENSE
+COPY LICENSE packaging/gcc-runtime.copyright /usr/share/doc/ringhold/
 COPY --from=build /out/bin/ /usr/local/bin/
 # The programs look for certs/server.crt and its like from here.
 WORKDIR /ringhold

@@ -18,7 +18,7 @@ endif()
 
 install(TARGETS ringhold ringhold-transfer ringhold-proxy ringhold-dataserver COMPONENT programs)
 # The container image is built without that folder.
-if(EXISTS ${PROJECT_SOURCE_DIR}/packaging)
+if(EXISTS ${PROJECT_SOURCE_DIR}/packaging/CMakeLists.txt)
   add_subdirectory(packaging)
   install(TARGETS ringhold-check-backup COMPONENT programs OPTIONAL)
 endif()

@@ -17,10 +17,8 @@ endif()
 if(RINGHOLD_WERROR)
   target_compile_options(ringhold_flags INTERFACE -Werror)
 endif()
+# It takes half as long as the usual linker, but warns of what sanitizers define.
 if(NOT RINGHOLD_SANITIZE)
-  # The programs also run on systems whose C++ runtime is older than the compiler's.
-  target_link_options(ringhold_flags INTERFACE -static-libstdc++ -static-libgcc)
-  # It takes half as long as the usual linker, but warns of what sanitizers define.
   include(CheckLinkerFlag)
   check_linker_flag(CXX -fuse-ld=gold RINGHOLD_HAS_GOLD)
   if(RINGHOLD_HAS_GOLD)

@@ -53,11 +53,22 @@ require_commands() {
   exit 1
 }
 
-# packaged_libraries PROGRAM...: "PACKAGE PATH" of each library that these programs load, one per line. The C++ runtime is
-# left out: only Debian's libraries load it, and the one that they find here may be the compiler's, which no package has.
+# The compiler's runtime is newer than Debian's, so whatever ships the programs ships it too. It cannot be linked statically, because
+# jemalloc and fmt would then load a second copy.
+COMPILER_RUNTIME='^lib(stdc[+][+]|gcc_s)[.]'
+
+# copy_compiler_runtime FOLDER PROGRAM: the one that this program loads.
+copy_compiler_runtime() {
+  local library
+  while read -r library; do
+    install -D -m 644 --strip --target-directory="$1" "$library"
+  done < <(ldd "$2" | awk -v runtime="$COMPILER_RUNTIME" '$1 ~ runtime { print $3 }')
+}
+
+# packaged_libraries PROGRAM...: "PACKAGE PATH" of each other library that these programs load, one per line.
 packaged_libraries() {
   local libraries library owners package
-  mapfile -t libraries < <(ldd "$@" | awk '$2 == "=>" && $1 !~ /^lib(stdc\+\+|gcc_s)\./ { print $3 ~ /^\// ? $3 : $1 }' | sort -u)
+  mapfile -t libraries < <(ldd "$@" | awk -v runtime="$COMPILER_RUNTIME" '$2 == "=>" && $1 !~ runtime { print $3 ~ /^\// ? $3 : $1 }' | sort -u)
   # What the linker finds in /lib may be packaged in /usr/lib, and the other way round.
   owners=$(dpkg-query --search "${libraries[@]}" "${libraries[@]/#//usr}" "${libraries[@]#/usr}" 2>/dev/null || true)
   for library in "${libraries[@]}"; do

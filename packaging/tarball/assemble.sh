@@ -14,7 +14,7 @@ copy_programs() {
   ln -s ../bin "$2/build/bin"
 }
 
-# copy_libraries TREE: all that its programs load. Debian's libstdc++ would ask for a newer glibc than the programs do, so it is not among them.
+# copy_libraries TREE: all that its programs load.
 copy_libraries() {
   local programs=("$1"/{bin,libexec}/*) libraries library package program
   libraries=$(packaged_libraries "${programs[@]}")
@@ -23,6 +23,8 @@ copy_libraries() {
     install -D -m 644 --target-directory="$1/lib/ringhold" "$library"
     copy_licence "$1" "$package"
   done <<<"$libraries"
+  copy_compiler_runtime "$1/lib/ringhold" "$1/bin/ringhold"
+  install -D -m 644 "$root/packaging/gcc-runtime.copyright" "$1/licenses/gcc-runtime/copyright"
   # Unlike DT_RUNPATH, DT_RPATH also holds for what the libraries load, so these stay as Debian has built them.
   for program in "${programs[@]}"; do patchelf --force-rpath --set-rpath "\$ORIGIN/../lib/ringhold" "$program"; done
 }

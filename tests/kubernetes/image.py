@@ -35,8 +35,10 @@ def make_root():
     tools = [f"/usr/bin/{name}" for name in TOOLS]
     libraries = re.findall(r"(/\S+) \(0x", run(["ldd", *tools, *(workspace.BIN / name for name in OURS)]).stdout)
     for path in map(Path, {*tools, *libraries, "/usr/lib/ssl/openssl.cnf"}):
-        (root / path.parent.relative_to("/")).mkdir(parents=True, exist_ok=True)
-        shutil.copy(path, root / path.relative_to("/"))
+        # The compiler's runtime may be in a folder that the image's loader does not search.
+        target = root / "usr/lib" / path.name if path.name.startswith(("libstdc++", "libgcc_s")) else root / path.relative_to("/")
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(path, target)
     return root
 
 

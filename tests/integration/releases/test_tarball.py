@@ -20,7 +20,8 @@ INSTALL_PAGE = workspace.ROOT / "docs" / "install.md"
 USER = 12345
 HOME = "/srv/a folder"
 # As docs/install.md says.
-SYSTEM_LIBRARIES = {"libc", "libm", "libresolv", "libgcc_s", "libstdc++"}
+SYSTEM_LIBRARIES = {"libc", "libdl", "libm", "libresolv"}
+COMPILER_RUNTIME = {"libgcc_s.so.1", "libstdc++.so.6"}
 START_SECONDS_MAX = 10
 
 
@@ -32,7 +33,8 @@ def holds_no_secret_and_every_licence():
     assert [name for name in members if name.startswith(("certs/", "build/"))] == ["build/bin", "certs/make-certs"]
     assert "containers/servers.json" not in members
     assert {f"docs/{page.name}" for page in (workspace.ROOT / "docs").glob("*.md")} <= set(members)
-    libraries = [name.removeprefix("lib/ringhold/") for name in members if name.startswith("lib/ringhold/")]
+    libraries = {name.removeprefix("lib/ringhold/") for name in members if name.startswith("lib/ringhold/")} - COMPILER_RUNTIME
+    assert members["licenses/gcc-runtime/copyright"].size
     owners = run(["dpkg-query", "--search", *(f"*-linux-gnu/{name}" for name in libraries)], 60).stdout
     packages = re.findall(r"^([^ :]+):", owners, re.MULTILINE)
     assert len(packages) >= len(libraries) > 0, owners
@@ -44,12 +46,12 @@ def holds_no_secret_and_every_licence():
 def programs_load_its_libraries_before_those_of_the_system():
     top = tarball.unpacked()
     loaded = re.findall(r"(\S+)\.so\S* => (.*)", run(["ldd", *top.glob("bin/*"), *top.glob("libexec/*")]).stdout)
-    assert {name for name, path in loaded if not path.startswith(f"{top}/")} == SYSTEM_LIBRARIES
+    assert {name for name, path in loaded if not path.startswith(f"{top}/")} <= SYSTEM_LIBRARIES
+    assert "libstdc++" in dict(loaded)
     if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm":
         needs = run(["objdump", "--private-headers", *top.glob("bin/*"), *top.glob("libexec/*"), *top.glob("lib/*/*")]).stdout
         newest = max(map(int, re.findall(r"GLIBC_2\.(\d+)", needs)))
         assert newest <= int(re.search(r"glibc 2\.(\d+)", INSTALL_PAGE.read_text())[1])
-        assert max(map(int, re.findall(r"GLIBCXX_3\.4\.(\d+)", needs))) <= 29, "RHEL 9 has the libstdc++ of GCC 11, which ends at GLIBCXX_3.4.29"
 
 
 @case(timeout=400, full_only=True)

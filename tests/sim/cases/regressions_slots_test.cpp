@@ -30,7 +30,7 @@ std::string missing_keys(ClusterWorld& w, int count) {
   return missing;
 }
 
-SimServer& leader_of(ClusterWorld& w, const std::string& shard) {
+SimServer& leader_of(ClusterWorld& w, std::string_view shard) {
   for (SimServer& server : w.cluster.servers()) {
     const auto view = server.program ? server.program->replica() : DataServer::ReplicaView{};
     if (server.shard == shard && view.core != nullptr && view.core->is_leader()) return server;

@@ -9,6 +9,7 @@
 #include "dataserver/migration/limits.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "dataserver/shard/limits.h"
 #include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
@@ -44,6 +45,7 @@ const KnobRow kKnobs[] = {
     {KNOB(in_flight_commands_max), 2},
     {KNOB(kept_read_bytes_max), 16},
     {KNOB(loaded_scripts_max), 1},
+    {KNOB(log_memory_bytes), 2 * kMiB, Bounds::kMemory},
     {KNOB(member_leaf_buckets_max), 32},
     {CAP(memory_overdraft_bytes), 512 * kKiB, Bounds::kMemory},
     {KNOB(move_bytes_max), 2 * kKiB},

@@ -47,7 +47,8 @@ void FileEditor::edit_at_once(std::size_t shard, std::int64_t more) {
   if (over_) return;
   ShardSpec& spec = wanted_.servers[shard];
   std::vector<Address> replicas = rearranged(spec);
-  if (replicas != spec.replicas && keeps_keys({{spec.name, spec.weight, replicas}})) {
+  const ShardSpec edited{spec.name, spec.weight, replicas};
+  if (replicas != spec.replicas && keeps_keys({edited})) {
     former_[spec.name] = std::exchange(spec.replicas, std::move(replicas));
     std::vector<std::string> names;
     for (const Address& address : spec.replicas) names.push_back(address.text());
