@@ -58,6 +58,8 @@ int madvise(void* address, size_t bytes, int advice) {
   return is_refused(address, page) ? -1 : syscall(SYS_madvise, address, round_up(bytes, page), advice);
 }
 
+long __sysconf(int name);  // glibc's other name for the real one
+
 long sysconf(int name) {
   return name == _SC_PAGESIZE ? (long)CALLERS_PAGE_BYTES : __sysconf(name);
 }
