@@ -117,6 +117,7 @@ std::optional<Number> Number::times(const Number& other) const {
 std::partial_ordering Number::compare(const Number& other) const {
   if (is_integer_ && other.is_integer_) return integer_ <=> other.integer_;
   if (is_integer_) return compare_mixed(integer_, other.double_);
+  // NOLINTNEXTLINE(modernize-use-nullptr): the 0 is an operand of <=>
   return other.is_integer_ ? 0 <=> compare_mixed(other.integer_, double_) : double_ <=> other.double_;
 }
 

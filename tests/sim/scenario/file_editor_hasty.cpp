@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "tests/sim/scenario/file_editor.h"
@@ -50,8 +51,7 @@ void FileEditor::edit_at_once(std::size_t shard, std::int64_t more) {
   const ShardSpec edited{spec.name, spec.weight, replicas};
   if (replicas != spec.replicas && keeps_keys({edited})) {
     former_[spec.name] = std::exchange(spec.replicas, std::move(replicas));
-    std::vector<std::string> names;
-    for (const Address& address : spec.replicas) names.push_back(address.text());
+    const auto names = spec.replicas | std::views::transform(&Address::text) | std::ranges::to<std::vector>();
     note(fmt::format("{} becomes {}", spec.name, fmt::join(names, " ")));
     hand_out();
   }
