@@ -18,7 +18,7 @@ from harness.wait import eventually
 
 # What this machine has to tell apt so that it reaches its packages, the new system's apt must be told, too.
 APT_SETTINGS = ("Acquire::Check-", "Acquire::http", "Acquire::https", "Acquire::Retries")
-CLEAN_ENVIRONMENT = ("env", "-i", "PATH=/usr/sbin:/usr/bin", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive")
+CLEAN_ENVIRONMENT = ("env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive")
 
 
 def mirror():
