@@ -132,7 +132,8 @@ def main():
     started = time.monotonic()
     # A sanitizer's finding ends the program; nothing else may hide it.
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
-    os.environ.setdefault("ASAN_OPTIONS", "handle_sigill=1")  # in test code, undefined behaviour is a trap
+    # In test code, undefined behaviour is a trap. Looking for uses of a returned frame doubles the time, so only `all` does it.
+    os.environ.setdefault("ASAN_OPTIONS", f"handle_sigill=1:detect_stack_use_after_return={int(arguments.length == 'all')}")
     os.environ.setdefault("TSAN_OPTIONS", "halt_on_error=1")
     # Asked to end, we end what we have started too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
