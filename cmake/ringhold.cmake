@@ -17,6 +17,8 @@ endif()
 if(RINGHOLD_WERROR)
   target_compile_options(ringhold_flags INTERFACE -Werror)
 endif()
+# Debuggers find the symbols of a packaged program by this ID. Not every compiler adds it by itself.
+target_link_options(ringhold_flags INTERFACE -Wl,--build-id)
 # It takes half as long as the usual linker, but warns of what sanitizers define.
 if(NOT RINGHOLD_SANITIZE)
   include(CheckLinkerFlag)
