@@ -155,7 +155,7 @@ def the_client_library_cannot_use_more_of_fmt_than_it_brings():
 
     def errors(text):
         Path(entry["file"]).write_text(f"#include <fmt/format.h>\n{text}\n")
-        return run(["sh", "-c", entry["command"] + " -fsyntax-only -Wfatal-errors"], cwd=entry["directory"]).stderr
+        return run(["sh", "-c", entry["command"] + " -fsyntax-only -fmax-errors=2"], cwd=entry["directory"]).stderr
 
     assert not errors('auto text = fmt::format("{} {:02x}", "a", 1);')
     assert "this_format_is_not_supported" in errors('auto text = fmt::format("{:>8}", 1);')

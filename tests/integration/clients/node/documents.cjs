@@ -11,7 +11,7 @@ async function edit(client, key) {
   await client.json.merge(key, '$.user', {last: count, gone: null});
   assert.deepStrictEqual(await client.json.get(key, {path: '.user'}), {name: 'é', last: count});
   assert.deepStrictEqual(await client.json.mGet([key, 'absent'], '$.seen[-1].count'), [[count], null]);
-  assert.deepStrictEqual(await client.json.objKeys(key, '$'), [['count', 'seen', 'user']]);
+  assert.deepStrictEqual(await client.json.objKeys(key, {path: '$'}), [['count', 'seen', 'user']]);
   return count;
 }
 
