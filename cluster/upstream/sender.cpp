@@ -183,7 +183,7 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
 }
 
 bool Sender::was_overtaken(const UpstreamRequest& request) const {
-  return recent_effects_.may_have_overtaken(scope_of(request)) && !broken("overtaken-command-retried");
+  return recent_effects_.may_have_overtaken(scope_of(request));
 }
 
 void Sender::begin_series_if_due() {

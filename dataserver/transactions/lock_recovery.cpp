@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/bug.h"
 #include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
@@ -36,8 +35,8 @@ void LockRecovery::ask_coordinator(const SlotLock& lock) {
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
-    // A failed leader may leave many waiting LOCKs behind, and each would hold the slot for kLockAskAfter.
-    if (!broken("dead-locks-granted")) participant_.return_waiting_locks(home);
+    // A failed leader may also leave a waiting LOCK behind, which would hold the slot for kLockAskAfter.
+    participant_.return_waiting_locks(home);
     step_sender_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}),
                       done);
   };

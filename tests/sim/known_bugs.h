@@ -202,8 +202,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"message-passes-held-write", "a message does not wait for a write that was held in front of it"},
     {"lane-changed-in-flight", "a client takes another lane while it has a command in flight"},
     {"wakeup-not-acknowledged", "a proxy does not acknowledge the replies of wake-ups"},
-    {"overtaken-command-retried",
-     "a late command is sent again although a later one has passed it on its slot"},
     {"late-command-passed", "a pipeline does not ask its shards to send back what follows a late command"},
     {"late-series-goes-on", "a shard sends back a late command, but executes the rest of its series"},
     // Shards that stop serving
@@ -238,7 +236,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"declined-offer-wakes-nobody", "the element of an offer that has ended goes to no other client"},
     {"wakeup-under-lock", "a client is woken although its key's slot is locked"},
     {"import-source-first", "an import changes the source of a command before its destination"},
-    {"dead-locks-granted", "the waiting LOCKs of a failed leader are granted one after the other"},
     {"copy-behind-part", "a member of a group runs on a copy that lacks an earlier member's write"},
     {"watch-behind-write", "a member's WATCH overlooks an earlier member's write"},
     {"moves-share-element", "two moves in one group push the same element"},
