@@ -141,7 +141,7 @@ def a_shard_with_an_old_log_is_waited_for():
                 node.start()
         eventually(lambda: shard_levels(cluster) == {15, own_level()} and ask(cluster.proxy, "GET", b) == b"old", "both shards serve", 30, 0.1)
 
-        expect_words(str(ask(cluster.proxy, "MSET", a, "new", b, "new")), "CLUSTERDOWN", "shard 'b' has a replica that has not run release 0.4.0")
+        expect_words(str(ask(cluster.proxy, "RENAME", a, b)), "CLUSTERDOWN", "shard 'b' has a replica that has not run release 0.4.0")
         assert [ask(cluster.proxy, "GET", key) for key in (a, b)] == [b"old", b"old"]
         expect_words(refused(cluster.proxy, "backup", workspace.new_folder("archive"))["error"], "shard 'b'", "has not run release 0.4.0")
         cluster.write(cluster.entries(*cluster.listed, b=7))
@@ -149,7 +149,7 @@ def a_shard_with_an_old_log_is_waited_for():
 
         cluster["b3"].start()
         cluster.wait_slots({"a": 2048, "b": 14336}, 60)
-        assert ask(cluster.proxy, "MSET", a, "new", b, "new") == "OK"
+        assert ask(cluster.proxy, "RENAME", a, b) == "OK"
 
 
 @case(timeout=2400, full_only=True, variants=ROLLING)
