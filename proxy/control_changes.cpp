@@ -102,7 +102,18 @@ Result<std::string> Control::plan(const std::string& text) {
   if (!file) return file.error();
   const Result<Topology> next = reconciler_.preview(*file);
   if (!next) return next.error();
-  return move_plan_json(forecast_memory(*topology_.current(), status().shards, *next));
+  const Topology& running = *topology_.current();
+  MemoryForecast forecast = forecast_memory(running, status().shards, *next);
+  const auto has_undeclared_keys = [this](const Address& address) {
+    const auto server = servers_.find(address);
+    return server != servers_.end() && server->second.pong && server->second.pong->has_undeclared_keys;
+  };
+  const bool spreads =
+      std::ranges::count_if(forecast.shards, [](const ShardForecast& one) { return one.slots > 0; }) > 1;
+  if (const Shard& owner = running.owner(Slot{});
+      spreads && running.has_one_owner() && std::ranges::any_of(owner.replicas, has_undeclared_keys))
+    forecast.shard_with_undeclared_keys = owner.name;
+  return move_plan_json(forecast);
 }
 
 // The leader's figure is the last one to count. Nullopt: no server has told.

@@ -11,10 +11,16 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
       worker_(worker),
       cluster_(worker.world().scheduler, worker.router(), client(), replies(), &worker.host().scripts()) {}
 
+// Without a topology, the shard that gets the transaction decides whether it can execute it.
+bool ProxySession::is_sharded(Database database) const {
+  const Router& router = worker_.router();
+  return !database.is_whole() && router.topology() != nullptr && !router.route_state().has_one_owner;
+}
+
 // All keys of an unsharded database are on one shard. While that shard refuses commands, the proxy gives the
 // same errors as the shard would.
 Refusals ProxySession::refusals() const {
-  if (!client().database.is_whole()) return {};
+  if (is_sharded(client().database)) return {};
   Refusals refused = worker_.router().refusals(client().database);
   // With tenants, the command must reach the shard, because the shard ends a tenant's long script only when
   // it sees that another tenant is waiting.

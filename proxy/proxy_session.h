@@ -23,7 +23,7 @@ class ProxySession final : public RespSession {
     return row.id == CommandId::kInfo ? !cluster_.idle() : cluster_.must_wait(row);
   }
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
-  bool is_sharded(Database database) const override { return !database.is_whole(); }
+  bool is_sharded(Database database) const override;
   bool awaits_script() const override;
   Upstream& upstream() override { return cluster_; }
   bool overloaded() const override { return cluster_.overloaded(); }

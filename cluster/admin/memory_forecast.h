@@ -49,6 +49,8 @@ struct MemoryForecast {
   TenantTable tenants;
   // The total size of the slots that the shards have reported individually because they are large.
   double large_slot_bytes = 0;
+  // If the edit spreads database 0 although scripts use undeclared keys there, the name of its present shard.
+  std::string shard_with_undeclared_keys;
 
   // Returns the size that database 0 can reach before the first shard is full, assuming that new keys are
   // spread over all slots.

@@ -36,11 +36,18 @@ PlanJson plan_document(const MemoryForecast& forecast) {
                       {"bytes", shard.bytes_now ? PlanJson(*shard.bytes_now) : PlanJson()},
                       {"bytes_after", shard.bytes_now ? PlanJson(round_estimate(shard.bytes)) : PlanJson()}});
   }
+  std::vector<std::string> warnings = plan_warnings(forecast);
+  if (!forecast.shard_with_undeclared_keys.empty()) {
+    warnings.push_back(fmt::format(
+        R"(scripts have used undeclared keys of database 0 within the last day, and will fail once it is on several shards: )"
+        R"(add "databases": [0] to shard '{}' to keep it there)",
+        forecast.shard_with_undeclared_keys));
+  }
   return {{"slots", slots_in(forecast.moves)},
           {"moves", moves_json(forecast.moves)},
           {"seconds", seconds_of_moves(forecast.moves)},
           {"shards", std::move(shards)},
-          {"warnings", plan_warnings(forecast)}};
+          {"warnings", warnings}};
 }
 
 }  // namespace

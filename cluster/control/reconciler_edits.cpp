@@ -108,6 +108,18 @@ bool Reconciler::pursue_databases() {
 }
 
 bool Reconciler::is_ahead_of_servers() {
+  if (places_database_0(wanted_->file.servers) &&
+      (topology_ == nullptr || !needs_newest_format(*topology_))) {
+    const auto old =
+        std::ranges::find_if(servers_, [](const auto& one) { return one.second.level < kLevelOfOneShard; });
+    if (old != servers_.end()) {
+      wait_for(fmt::format(
+          R"(a file with "databases": [0] takes effect once all servers run release 0.5.0, and {} {})",
+          old->first.text(), old->second.is_up ? "does not" : "is down"));
+      look_again_in(limits::kTakeoverAfter);
+      return true;
+    }
+  }
   const bool have_places = topology_ != nullptr ? !topology_->databases.empty() : are_all_up(servers_);
   if (have_places || (!names_databases(wanted_->file.servers) && !wanted_->file.revision)) return false;
   wait_for("a file with \"databases\" or \"revision\" takes effect once all servers are up");

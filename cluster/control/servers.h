@@ -25,6 +25,7 @@ struct ServerFacts {
   LeaderMessage leadership;  // term 0: a cache
   bool leads = false;        // its shard; true of a cache
   TopologyVersion version;   // of the topology that it uses
+  ReleaseLevel level = kOwnLevel;
   bool remembers = false;  // it uses no topology, but has restored one from its backup, which it has shown or
                            // is about to show
   TopologyPtr remembered;  // that one

@@ -313,6 +313,8 @@ struct PongMessage {
   // Sent only with `usage`.
   std::optional<CacheFigures> cache = {};
   std::vector<MemberFigures> members = {};  // sent like `cache`
+  // True if a script has used an undeclared key of database 0 here within the last day.
+  bool has_undeclared_keys = false;
 };
 
 struct TopologyMessage {

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint64_t kNoVote = std::uint64_t{1} << 63U;
 constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
+constexpr std::uint8_t kHasUndeclaredKeys = 4;
 constexpr std::uint8_t kIsDraining = 1;
 constexpr std::uint8_t kHasLostDirectory = 2;
 constexpr std::uint8_t kHasLeaderZones = 4;
@@ -278,7 +279,8 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   }
   writer.varint(message.max_memory);
   writer.bytes(message.eviction);
-  const int refused = (message.refuses_keys ? kRefusesKeys : 0) | (message.refuses_data ? kRefusesData : 0);
+  const int refused = (message.refuses_keys ? kRefusesKeys : 0) | (message.refuses_data ? kRefusesData : 0) |
+                      (message.has_undeclared_keys ? kHasUndeclaredKeys : 0);
   writer.u8(message.is_busy ? 1 : 0);
   writer.u8(static_cast<std::uint8_t>(refused));
   writer.u8(message.differs ? 1 : 0);
@@ -342,6 +344,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   const std::uint8_t refused = in.left() > 0 ? in.u8() : std::uint8_t{0};
   message.refuses_keys = (refused & kRefusesKeys) != 0;
   message.refuses_data = (refused & kRefusesData) != 0;
+  message.has_undeclared_keys = (refused & kHasUndeclaredKeys) != 0;
   message.differs = in.left() > 0 && in.u8() != 0;
   for (std::uint64_t* figure : {&message.differences, &message.ping, &message.resident_bytes})
     *figure = in.left() > 0 ? in.varint() : 0;

@@ -205,18 +205,14 @@ Result<void> FileReader::read_replica(const JsonValue& value, ShardSpec& shard) 
 Result<void> FileReader::read_databases(const JsonValue& list, ShardSpec& shard) {
   constexpr std::uint64_t kLast = kSelectableDatabases - 1;
   if (list.array() == nullptr) {
-    return error_at(list.line, R"("databases" is {}; list numbers from 1 to {}, as in [1, 2])",
+    return error_at(list.line, R"("databases" is {}; list numbers from 0 to {}, as in [1, 2])",
                     list.description(), kLast);
   }
   for (const JsonValue& value : *list.array()) {
     const std::uint64_t* number = value.number();
-    if (number != nullptr && *number == 0) {
-      return error_at(value.line, "database 0 is spread over all shards; only those from 1 to {} are on one",
-                      kLast);
-    }
     const bool is_one_redis = value.string() != nullptr && *value.string() == name_of(kOneRedis);
     if (!is_one_redis && (number == nullptr || *number > kLast)) {
-      return error_at(value.line, R"(a database is "one-redis" or a number from 1 to {}, not {})", kLast,
+      return error_at(value.line, R"(a database is "one-redis" or a number from 0 to {}, not {})", kLast,
                       value.description());
     }
     const Database database = is_one_redis ? kOneRedis : Database{static_cast<std::uint8_t>(*number)};

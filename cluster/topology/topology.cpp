@@ -62,6 +62,10 @@ std::optional<Slot> Topology::first_slot(const Shard& shard) const {
   return Slot{static_cast<std::uint16_t>(found - slots.begin())};
 }
 
+bool Topology::has_one_owner() const {
+  return std::ranges::adjacent_find(slots, std::not_equal_to()) == slots.end();
+}
+
 bool Topology::serves(const Shard& shard) const {
   const auto index = static_cast<std::uint16_t>(&shard - shards.data());
   return first_slot(shard) || contains(databases, index);
@@ -155,7 +159,7 @@ Result<void> check_topology(const Topology& topology) {
       return Error{fmt::format("two replicas have the address {}", address.text())};
     }
     for (const std::uint8_t number : shards[i].databases) {
-      if (number == 0 || number > kSharedDatabases || !databases.insert(number).second)
+      if (number > kSharedDatabases || !databases.insert(number).second)
         return Error{fmt::format("database {} is wanted where it cannot be", number)};
     }
   }

@@ -108,6 +108,7 @@ struct Topology {
   const Shard* find_shard_at(const Address& address) const;  // by any replica's address
   std::uint32_t slots_of(std::string_view name) const;       // number of slots that it owns
   std::optional<Slot> first_slot(const Shard& shard) const;  // nullopt if it owns none
+  bool has_one_owner() const;                                // whether one shard owns all slots
   bool serves(const Shard& shard) const;                     // whether it owns a slot or a database
   const Shard* find_shard(const Id128& id) const;
   // The shards as servers.json would list them.
@@ -165,6 +166,13 @@ void set_users(Topology& next, std::string users);
 template <typename Shards>
 bool names_tenants(const Shards& shards) {
   return std::any_of(shards.begin(), shards.end(), [](const auto& shard) { return !shard.tenants.empty(); });
+}
+
+// Whether a shard in the list has "databases": [0], and so is to have all slots.
+template <typename Shards>
+bool places_database_0(const Shards& shards) {
+  return std::ranges::any_of(shards,
+                             [](const auto& shard) { return std::ranges::contains(shard.databases, 0); });
 }
 
 // Why the revision of `file`, which is in the long form, forbids applying it; empty if it has none, a higher
@@ -232,5 +240,7 @@ Result<void> check_topology(const Topology& topology);
 // an index; what it returns satisfies check_topology.
 std::string encode_topology(const Topology& topology);
 Result<Topology> decode_topology(std::string_view bytes);
+// Returns true if releases before level 17 cannot read the topology.
+bool needs_newest_format(const Topology& topology);
 
 }  // namespace ringhold

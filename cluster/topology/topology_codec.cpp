@@ -158,7 +158,7 @@ class PayloadReader {
       shard.leaves = number<std::uint8_t>() != 0;
     }
     if (format_ >= 4) {
-      shard.databases.resize(bounded(number<std::uint8_t>(), kSharedDatabases, "too many databases"));
+      shard.databases.resize(bounded(number<std::uint8_t>(), kSharedDatabases + 1, "too many databases"));
       run(shard.databases.data(), shard.databases.size());
     }
     if (format_ >= 6)
@@ -259,9 +259,13 @@ std::string seal_topology_payload(std::string_view payload, std::uint32_t format
   return bytes.append(payload);
 }
 
+bool needs_newest_format(const Topology& topology) {
+  return !topology.settings.empty() || places_database_0(topology.shards);
+}
+
 std::string encode_topology(const Topology& topology) {
   const bool needs_users = !topology.users.empty() || names_tenants(topology.shards);
-  const std::uint32_t format = !topology.settings.empty()    ? kTopologyFormat
+  const std::uint32_t format = needs_newest_format(topology) ? kTopologyFormat
                                : needs_users                 ? kTopologyFormatNoSettings
                                : topology.revision != 0      ? kTopologyFormatNoUsers
                                : !topology.databases.empty() ? kTopologyFormatNoRevision

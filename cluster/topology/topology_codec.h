@@ -29,7 +29,7 @@
 //
 // A topology is written in the oldest format that can express it: format 3 only once slots have moved with
 // their keys, format 4 once databases have owners, format 5 once it has a revision, format 6 once it has
-// users, format 7 once it has settings. A format newer than kTopologyFormat is refused with advice to update.
+// users, format 7 once it has settings or places database 0. A format newer than kTopologyFormat is refused with advice to update.
 #pragma once
 
 #include <cstdint>

@@ -25,6 +25,16 @@ std::vector<RingShard> ring_shards(const Topology& topology) {
   return shards;
 }
 
+// Returns the shard that each slot should be on, given where the slots are now.
+SlotTable wanted_slots(const Topology& topology, SlotTable present) {
+  for (const Shard& shard : topology.shards) {
+    if (!std::ranges::contains(shard.databases, 0)) continue;
+    present.fill(static_cast<std::uint16_t>(&shard - topology.shards.data()));
+    return present;
+  }
+  return rebalance_slots(present, ring_shards(topology));
+}
+
 bool ascending(const std::vector<ShardSpec>& specs) {
   const auto out_of_order = [](const ShardSpec& a, const ShardSpec& b) { return a.name >= b.name; };
   return std::adjacent_find(specs.begin(), specs.end(), out_of_order) == specs.end();
@@ -166,8 +176,9 @@ void deal_databases(Topology& topology) {
     return;
   }
   for (std::size_t i = 0; i < topology.shards.size(); ++i) {
-    for (const std::uint8_t number : topology.shards[i].databases)
-      topology.databases[number - 1U] = static_cast<std::uint16_t>(i);
+    for (const std::uint8_t number : topology.shards[i].databases) {
+      if (number != 0) topology.databases[number - 1U] = static_cast<std::uint16_t>(i);
+    }
   }
   deal_tenants(topology, topology.databases);
   std::vector<std::size_t> count(topology.shards.size());
@@ -317,7 +328,8 @@ Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases) {
     first.shards.back().databases = spec.databases;
     first.shards.back().tenants = spec.tenants;
   }
-  first.slots = place_slots(ring_shards(first));
+  first.slots.fill(kNoOwner);
+  first.slots = wanted_slots(first, first.slots);
   if (has_databases) first.databases.assign(kSharedDatabases, kNoOwner);
   deal_databases(first);
   first.authority = first.shards.front().name;
@@ -348,7 +360,7 @@ Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
   // A cache that has run alone may have keys anywhere.
   if (holders.size() == 1) present.assign(present.size(), holders.front());
   std::copy_n(present.begin(), kSlotCount, first.slots.begin());
-  first.slots = rebalance_slots(first.slots, ring_shards(first));
+  first.slots = wanted_slots(first, first.slots);
   if (origin != nullptr) first.databases.assign(present.begin() + kSlotCount, present.end());
   deal_databases(first);
   const std::vector<std::uint16_t> wanted = all_owners(first);
@@ -393,7 +405,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
     next.shards.back().databases = spec.databases;
     next.shards.back().tenants = spec.tenants;
   }
-  next.slots = rebalance_slots(carry_over(current.slots, current.shards, next), ring_shards(next));
+  next.slots = wanted_slots(next, carry_over(current.slots, current.shards, next));
   next.databases = carry_over(current.databases, current.shards, next);
   if (gets_databases) next.databases.assign(kSharedDatabases, kNoOwner);
   deal_databases(next);

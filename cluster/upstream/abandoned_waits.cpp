@@ -87,11 +87,12 @@ bool AbandonedWaits::put_back(const PoppingClient& popping_client, std::span<con
   return true;
 }
 
-void AbandonedWaits::inquire(const UpstreamRequest& request) {
-  if (broken("uncertain-pop-forgotten")) return;
+void AbandonedWaits::inquire(const UpstreamRequest& request, Claim claim) {
+  if (!claim && broken("uncertain-pop-forgotten")) return;
   Inquiry& part = keep(std::make_unique<Inquiry>(router_, request));
-  part.start([this, &part](std::string_view reply) {
-    if (!reply.empty()) put_back(part.popping_client(), part.command(), reply);
+  part.start([this, &part, claim = std::move(claim)](std::string_view reply) {
+    const bool is_claimed = claim && claim(reply);
+    if (!is_claimed && !reply.empty()) put_back(part.popping_client(), part.command(), reply);
     destroy(&part);
   });
 }

@@ -38,8 +38,10 @@ class AbandonedWaits {
   // Upstream::put_back. `done` follows the first attempt, even if that is retried.
   bool put_back(const PoppingClient& popping_client, std::span<const std::string_view> command,
                 std::string_view reply, const std::function<void()>& done = nullptr);
-  // A request that takes elements is ending without its reply. Finds out what it has taken.
-  void inquire(const UpstreamRequest& request);
+  // A request that takes elements is ending without its reply. Finds out what it has taken, and puts that back
+  // unless `claim` returns true for the reply, which is empty if there is none.
+  using Claim = std::function<bool(std::string_view reply)>;
+  void inquire(const UpstreamRequest& request, Claim claim = nullptr);
   bool empty() const { return parts_.empty(); }
 
  private:

@@ -97,7 +97,7 @@ template <typename Append>
 // --- sending the held commands ---
 
 void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
-  Wave wave;
+  Wave wave({route_.has_one_owner});
   wave.has_push = std::ranges::any_of(
       requests, [this](const UpstreamRequest* request) { return order().is_ordered_push(*request->row); });
   for (const UpstreamRequest* request = backlog_.first; request != nullptr; request = request->next) {
@@ -222,7 +222,7 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
 std::vector<bool> ClientPipeline::choose_reads_with_stored_reply(std::span<UpstreamRequest* const> requests,
                                                                  bool stores_multi_slot_replies) const {
   std::vector<bool> is_kept(requests.size());
-  SlotMask later;
+  SlotMask later({route_.has_one_owner});
   for (std::size_t i = requests.size(); i-- > 0 && !requests[i]->is_in_doubt();) {
     const UpstreamRequest& request = *requests[i];
     if (request.row->is_read_only()) {

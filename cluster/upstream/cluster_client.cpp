@@ -92,9 +92,9 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
 // across shards instead.
 bool ClusterClient::try_spread_wait(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
-  const bool is_one_shard =
-      command.database.is_whole() || (router_.is_alone() && router_.topology() != nullptr);
-  if (is_one_shard || command.stamp.session != 0 || named_slots(row, command.args).size() < 2) return false;
+  if (router_.is_unsharded(command.database) || command.stamp.session != 0 ||
+      named_slots(row, command.args).size() < 2)
+    return false;
   const auto refuse = [&](std::string_view error) {
     replies_.complete_with(ticket, [error](ReplyWriter& writer) { writer.error(error); });
   };
@@ -135,11 +135,37 @@ void ClusterClient::begin_spread_wait(const ClientCommand& command, Ticket ticke
   replies_.hold();
   spread_wait_ = std::make_unique<SpreadWait>(
       router_, *spread_wait_sender_, command,
-      SpreadWait::Hooks{.may_begin = [this] { return idle(); },
+      SpreadWait::Hooks{.may_begin = [this] { return idle() && !is_inquiring_; },
                         .reserve = [this](std::size_t bytes) { return replies_.reserve_held(bytes); },
                         .waits = [this, ticket] { replies_.on_waiting(ticket); },
                         .is_client_gone = [this] { return replies_.stream().has_peer_left(); },
                         .done = done});
+}
+
+void ClusterClient::on_slots_spread(const UpstreamRequest& request) {
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+  const ClientContext& context = request.context;
+  const ClientCommand command{.row = *request.row,
+                              .args = args,
+                              .resp = context.resp,
+                              .role = context.role,
+                              .waits_since = request.delivery.began_at};
+  // The wait must not take an element before it is known whether the request has taken one.
+  const bool may_have_taken = request.delivery.may_have_run && request.row->is_write();
+  is_inquiring_ = may_have_taken;
+  if (may_have_taken) {
+    pipeline_->end_wait_session();
+    router_.abandoned_waits().inquire(request, [this, life = inquiry_guard_.watch()](std::string_view reply) {
+      return !life.expired() && std::exchange(is_inquiring_, false) && spread_wait_ != nullptr &&
+             spread_wait_->adopt(reply);
+    });
+  }
+  INVARIANT(try_spread_wait(command, request.origin.tag));
+  if (spread_wait_ == nullptr) {
+    is_inquiring_ = false;  // The command was refused.
+  } else if (request.delivery.is_ending) {
+    spread_wait_->end();
+  }
 }
 
 void ClusterClient::submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp,

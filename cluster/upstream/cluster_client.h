@@ -10,6 +10,7 @@
 #include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/spread_wait.h"
 #include "cluster/upstream/wait_command.h"
+#include "common/base/guard.h"
 #include "common/session/reply_stream.h"
 
 namespace ringhold {
@@ -109,6 +110,7 @@ class ClusterClient : public Upstream, private ReplySink {
   void on_run_replies(const UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override;
   void on_waiting(std::uint64_t tag) override { replies_.on_waiting(tag); }
+  void on_slots_spread(const UpstreamRequest& request) override;
 
   Scheduler& scheduler_;
   Router& router_;
@@ -127,6 +129,9 @@ class ClusterClient : public Upstream, private ReplySink {
   // The client's subscriptions to MONITOR output and to the broadcasts of client tracking.
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
   bool was_last_wait_spread_ = false;  // True if the last blocking command had keys in several slots.
+  // True while a shard is being asked what it has taken for the command of `spread_wait_` before its slots spread.
+  bool is_inquiring_ = false;
+  Guard inquiry_guard_;
 };
 
 }  // namespace ringhold

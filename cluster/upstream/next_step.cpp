@@ -187,7 +187,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
       // The Raft terms that were recorded for the script are meaningless at another shard.
       delivery.script = {};
       // A shard ends a wait in this way only if it has taken nothing for the client.
-      if (facts.place == RequestPlace::kBlocked && delivery.takes_elements) delivery.may_have_run = false;
+      if (facts.place == RequestPlace::kBlocked && facts.row.is_write()) delivery.may_have_run = false;
       return count_retry(delivery, facts);
     case DeliveryEvent::kNotLeader:
       // The next leader may still commit the write.

@@ -3,7 +3,7 @@
 // others (a run), and about every held command when it is released.
 //
 // A client's commands on one slot take effect in the order in which the client sent them. An unsharded
-// database counts as one slot in all these rules. The commands share one link to each shard, so most can be
+// database counts as one slot in all these rules, and so does database 0 while one shard owns all its slots. The commands share one link to each shard, so most can be
 // sent immediately. But any command may come back for a retry (next_step.cpp), and no later command must have
 // overtaken it by then. So a command is held in these cases:
 //
@@ -40,6 +40,7 @@ struct RouteState {
   // True if some shard is durable, so that writes have stamps and may be retried.
   bool retries_writes = false;
   bool has_one_shard = false;
+  bool has_one_owner = false;  // True if one shard owns all slots of database 0.
 };
 
 class Order {
@@ -138,7 +139,7 @@ class Order {
  private:
   // A command for all shards conflicts with every other command, unless both only read. A transaction across
   // shards conflicts with the commands on its slots.
-  static bool conflicts(const UpstreamRequest& earlier, const Command& later) {
+  bool conflicts(const UpstreamRequest& earlier, const Command& later) const {
     if (later.row.passes_scripts() && runs_scripts(*earlier.row)) return false;  // SCRIPT KILL
     // is_read_only() would be wrong here: it includes SCRIPT LOAD, which can be repeated but does change
     // state.
@@ -147,7 +148,14 @@ class Order {
     if (!both_read && (later.row.routing == Routing::kScatter || earlier.row->routing == Routing::kScatter))
       return true;
     return (is_atomic(later.row) || is_atomic(*earlier.row)) && orders_transactions() &&
-           earlier.uses_any_of(later.slots(), /*only_reads=*/false);
+           (share_unsharded_database(earlier, later) ||
+            earlier.uses_any_of(later.slots(), /*only_reads=*/false));
+  }
+
+  // Returns true if both commands are in one database, and that database counts as one slot.
+  bool share_unsharded_database(const UpstreamRequest& earlier, const Command& later) const {
+    const Database database = database_of(later.slot);
+    return (database.is_whole() || route_.has_one_owner) && earlier.context.database == database;
   }
 
   bool waits_for_write(const Command& command) const {
@@ -163,19 +171,16 @@ class Order {
     if (!orders_pushes()) return false;
     if (wave_ != nullptr)
       return wave_->awaited_writes.has_write_elsewhere_before(command.order, command.slot);
-    return backlog_.any_of([database = database_of(command.slot)](const UpstreamRequest& other) {
-      return other.has_left() && other.holds_back_pushes() &&
-             !(database.is_whole() && other.context.database == database);
+    return backlog_.any_of([&](const UpstreamRequest& other) {
+      return other.has_left() && other.holds_back_pushes() && !share_unsharded_database(other, command);
     });
   }
 
   bool waits_for_read(const Command& command) const {
     if (backlog_.reads == 0 || !protects_reads()) return false;
     if (wave_ != nullptr) return wave_->unkept_reads.intersects(*command.request);
-    const Database database = database_of(command.slot);
-    const bool is_one_slot = database.is_whole() && orders_databases();
     return backlog_.any_of([&, slots = command.slots()](const UpstreamRequest& other) {
-      const bool is_any = is_one_slot && other.context.database == database;
+      const bool is_any = share_unsharded_database(other, command) && orders_databases();
       return other.has_left() && other.has_reads() &&
              other.uses_any_of(is_any ? SlotSpan() : slots, /*only_reads=*/true);
     });

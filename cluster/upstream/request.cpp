@@ -8,8 +8,13 @@
 #include "cluster/upstream/stamps.h"
 #include "common/base/check.h"
 #include "common/base/slot.h"
+#include "common/command/wait_time.h"
 
 namespace ringhold {
+
+void ReplySink::on_slots_spread(const UpstreamRequest& request) {
+  on_reply(request.origin.tag, {timeout_reply(request.context.resp)}, request.arguments.view());
+}
 
 std::string first_key_of(const UpstreamRequest& request) {
   const std::vector<std::string_view> args = sink_arguments(request.arguments.view());

@@ -33,6 +33,12 @@ inline bool is_of_one_shard(const CommandRow& row, Database database) {
   return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions(row);
 }
 
+// Whether a command for all shards is about the keys of the selected database, and about nothing else.
+inline bool is_about_all_keys(const CommandRow& row) {
+  return row.id == CommandId::kKeys || row.id == CommandId::kScan || row.id == CommandId::kRandomkey ||
+         row.id == CommandId::kDbsize || row.id == CommandId::kFlushdb;
+}
+
 // Whether the command goes to the owner of its keys, and has one reply that does not wait for other clients.
 // Only such a command can be part of a chain.
 inline bool is_plain_on_keys(const CommandRow& row) {
@@ -70,6 +76,9 @@ class ReplySink {
   virtual void on_event(std::uint64_t /*tag*/, std::string_view /*channel*/, std::string_view /*text*/) {}
   // The same, but there was no memory for the event.
   virtual void on_event_skipped(std::uint64_t /*tag*/) {}
+  // Replaces on_reply for a blocking command on several slots, once these may be on several shards. The sink
+  // has to wait for the keys in another way. By default, the command ends as if its time were over.
+  virtual void on_slots_spread(const UpstreamRequest& request);
 };
 
 // Decodes the arguments that a ReplySink was given, into views.

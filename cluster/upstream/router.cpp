@@ -47,6 +47,13 @@ void Router::go_alone(const Shard& shard) {
   if (topology_.current() == nullptr) on_topology_changed();
 }
 
+bool Router::is_unsharded(Database database) const {
+  if (database.is_whole()) return true;
+  if (!route_.has_one_owner) return false;
+  const ShardUpstream* owner = upstream_of(Slot{});
+  return is_alone() || (owner != nullptr && owner->level() >= kLevelOfOneShard);
+}
+
 void Router::connect_to_all() {
   if (!options_.lazy) return;
   options_.lazy = false;
@@ -87,6 +94,7 @@ void Router::sync_upstreams() {
   by_index_.clear();
   if (topology() == nullptr) return;
   route_.has_one_shard = topology()->shards.size() == 1;
+  route_.has_one_owner = topology()->has_one_owner();
   // Before the first topology, clients only wait.
   const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
@@ -337,16 +345,14 @@ void Router::route(UpstreamRequest& request) {
       !topology()->has_owner(Slot{static_cast<std::uint16_t>(first_slot(database))}))
     return fail(request, kNoPlace);
   const bool scattered = request.row->routing == Routing::kScatter && !request.target.is_part;
-  if (scattered || (request.target.many_slots && !database.is_whole() && !is_atomic(*request.row))) {
+  const bool may_be_split = request.target.many_slots && request.row->routing == Routing::kSplit &&
+                            !database.is_whole() && !route_.has_one_owner;
+  if (scattered || may_be_split) {
     // Its own vector: routing the parts may come back here.
     std::vector<std::string_view> args = std::exchange(args_, {});
     INVARIANT(decode_arguments(request.arguments.view(), args));
     if (scattered) {
       Scatter::by_shard(*this, request, args);
-    } else if (request.row->routing != Routing::kSplit && !is_alone() &&
-               named_slots(*request.row, args).size() > 1) {
-      // It was meant for the shard of go_alone(), so it lacks the ATOMIC that it needs now.
-      handle(request, DeliveryEvent::kShardGone, "this server did not know its cluster yet");
     } else if (!has_several_owners(request)) {
       route_to_owner(request);
     } else if (handle(request, DeliveryEvent::kSeveralOwners) == NextStep::kAskOutcome) {
@@ -376,7 +382,7 @@ void Router::route_to_owner(UpstreamRequest& request) {
 
 bool Router::has_several_owners(const UpstreamRequest& request) const {
   const std::span<const Slot> slots = request.slots();
-  if (slots.size() < 2 || request.context.database.is_whole()) return false;
+  if (slots.size() < 2 || request.context.database.is_whole() || route_.has_one_owner) return false;
   const auto owner = [this](Slot slot) { return topology()->slots[slot.value]; };
   return std::any_of(slots.begin(), slots.end(),
                      [&](Slot slot) { return owner(slot) != owner(slots.front()); });

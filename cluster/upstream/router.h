@@ -59,6 +59,9 @@ class Router final : public ShardUpstreamHandler {
   // Sends all commands to `shard` until there is a topology. For replicas of a shard without a cluster.
   void go_alone(const Shard& shard);
   bool is_alone() const { return topology_.current() == nullptr; }
+  // Returns true if a command may be sent as it is, whichever keys of the database it uses. For database 0, one
+  // shard must own all slots, and must have reported kLevelOfOneShard.
+  bool is_unsharded(Database database) const;
   // With RouterOptions::lazy: connects to every shard, and keeps the links from now on.
   void connect_to_all();
   // The leader and the dead replicas of a shard of the topology. Without links to the shard, nothing is known
@@ -104,6 +107,8 @@ class Router final : public ShardUpstreamHandler {
   void fail_without_shard(UpstreamRequest& request);
   // Moves the request's deadline to `at`, if that is earlier.
   void shorten_deadline(UpstreamRequest& request, MonoTime at);
+  // Frees the request, and leaves its command to ReplySink::on_slots_spread().
+  void hand_to_sink(UpstreamRequest& request);
   // Frees the request, and drops its reply.
   void cancel(UpstreamRequest& request);
   void forget_sender(Sender& sender);

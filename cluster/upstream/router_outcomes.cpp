@@ -197,6 +197,12 @@ void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutco
   complete(request, {encode_error(error), outcome, kind});
 }
 
+void Router::hand_to_sink(UpstreamRequest& request) {
+  request.origin.sender->remove(request);
+  request.origin.sink->on_slots_spread(request);
+  free_request(request);
+}
+
 void Router::cancel(UpstreamRequest& request) {
   withdraw(request);
   request.origin.sender->remove(request);

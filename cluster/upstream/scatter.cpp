@@ -124,7 +124,8 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
   const Slot home{static_cast<std::uint16_t>(first_slot(request.context.database))};
   // If there are any, no other shard is asked, so no other can fail the command.
   std::set<const Shard*> owners;
-  if (is_of_one_shard(*request.row, request.context.database)) {
+  if (is_of_one_shard(*request.row, request.context.database) ||
+      (router.route_state().has_one_owner && request.shard.empty() && is_about_all_keys(*request.row))) {
     owners.insert(&topology->owner(home));
   } else if (request.shard.empty()) {
     for (const std::string_view name : names_of_scatter(*request.row, args))

@@ -64,10 +64,14 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
     return slot_of(command.args[at], command.database) == slot;
   });
   if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
-  const bool is_sharded = !router_.is_alone() && !command.database.is_whole();
-  // A router without a topology is going to get one, so assume that the database will be sharded.
-  const bool will_be_sharded = is_sharded || (router_.topology() == nullptr && !command.database.is_whole());
-  if (will_be_sharded && (is_atomic(command.row) || needs_atomic(command.row, command.args, one_slot)))
+  // A router without a topology is going to get one, so it assumes that database 0 will be sharded.
+  const bool is_sharded = !router_.is_unsharded(command.database);
+  // A command with a stamp from its client may have begun as a transaction across shards before. The shard looks
+  // for that transaction only if it gets an ATOMIC.
+  const bool may_be_repeated =
+      command.stamp.session != 0 && !command.database.is_whole() && !router_.is_alone();
+  if (is_atomic(command.row) ||
+      ((is_sharded || may_be_repeated) && needs_atomic(command.row, command.args, one_slot)))
     return submit_atomic(command, key, sink, tag);
   if (one_slot && (is_sharded || !command.row.keys.patterns)) return submit_to_slot(command, slot, sink, tag);
   if (is_sharded && command.row.routing != Routing::kSplit)
@@ -84,7 +88,7 @@ void Sender::submit_atomic(const ClientCommand& command, std::string_view key, R
   std::vector<std::string_view> args =
       is_atomic(command.row) ? std::vector<std::string_view>(command.args.begin(), command.args.end())
                              : wrap_in_atomic(command.row, command.args, key);
-  if (command.stamp.session == 0 && !router_.is_alone()) {
+  if (command.stamp.session == 0 && !router_.is_alone() && !router_.route_state().has_one_owner) {
     const KnownCommand inner = without_atomic(command.row, command.args);
     const MonoTime now = router_.world().clock.turn_time();
     args[1] = router_.hot_slots().choose_home_key(inner, client(), *router_.topology(), now).value_or(key);
@@ -94,6 +98,37 @@ void Sender::submit_atomic(const ClientCommand& command, std::string_view key, R
                                           sink, tag);
   request.target = {.slot = slot_of(args[1]), .many_slots = true};
   start(request);
+}
+
+// The command keeps its stamp, and its first key decides where it goes. So it finds the reply to an earlier
+// attempt, which has moved with that key.
+bool Sender::adapt_to_several_shards(UpstreamRequest& request) {
+  const CommandRow& row = *request.row;
+  if (!request.target.many_slots || row.routing != Routing::kKeys || is_atomic(row) ||
+      router_.is_unsharded(request.context.database))
+    return true;
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+  if (named_slots(row, args).size() < 2) {
+    request.target.many_slots = false;
+    return true;
+  }
+  if (request.may_wait()) {
+    router_.hand_to_sink(request);
+    return false;
+  }
+  const std::string key = first_key_of(request);
+  std::vector<std::string_view> wrapped = wrap_in_atomic(row, args, key);
+  // The shard may have kept the reply of this read, but it looks for kept replies only for an ATOMIC that writes.
+  if (request.is_in_doubt() && find_command_row(wrapped)->is_read_only())
+    wrapped.front() = command_row(CommandId::kAtomic).name;
+  if (broken("spread-command-repeated") && request.stamps != nullptr) request.forget_stamp();
+  backlog_.remove(request);
+  request.row = find_command_row(wrapped);
+  request.arguments = encoded_arguments(wrapped);
+  request.several_slots.clear();
+  backlog_.add(request);
+  move(request, RequestPlace::kRouting);
+  return true;
 }
 
 void Sender::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag) {
@@ -171,11 +206,11 @@ Stamp Sender::next_flush_stamp() {
   if (idle()) become_idle();
 }
 
-// Returns the shard and slot that the request may have changed. In an unsharded database, and without a
-// topology, a script may use any key, so no slot is returned. For a transaction across shards, only the slot
+// Returns the shard and slot that the request may have changed. In an unsharded database, and if one shard owns
+// all slots, a script may use any key, so no slot is returned. For a transaction across shards, only the slot
 // that routes it is returned. That is enough, because commands on its other slots wait for the transaction.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
-  const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
+  const bool is_sharded = !router_.route_state().has_one_owner && !request.context.database.is_whole();
   const bool has_one_slot =
       is_sharded && ((request.is_plain() && !request.target.many_slots) || is_atomic(*request.row));
   return {request.origin.order, request.attempt.shard_index,
@@ -334,7 +369,9 @@ void Sender::release() {
     backlog_.has_sent_chain = backlog_.has_chain();
     backlog_.route_changes = router_.route_state().changes;
     backlog_.is_routing = true;
-    send_wave(backlog_.take_queue());
+    std::vector<UpstreamRequest*> requests = backlog_.take_queue();
+    std::erase_if(requests, [this](UpstreamRequest* request) { return !adapt_to_several_shards(*request); });
+    send_wave(requests);
     backlog_.is_routing = false;
   } while (needs_another_release_ && may_send_queue());
   if (on_sent_ && !has_unsent()) on_sent_();

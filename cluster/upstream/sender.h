@@ -214,6 +214,9 @@ class Sender {
   // is wrapped already. `key` is the command's first key.
   void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // Adapts a request that was made while one shard owned all slots, if that is no longer so. Returns false if the
+  // request has been freed.
+  bool adapt_to_several_shards(UpstreamRequest& request);
   // Gives a blocking command its stamp and its time limits.
   void prepare_blocking_request(UpstreamRequest& request, const ClientCommand& command);
   // Cancels all commands except the blocking commands.

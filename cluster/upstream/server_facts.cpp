@@ -12,6 +12,7 @@ control::ServerFacts facts_of(const PeerLink& link, const std::optional<PongMess
   facts.leadership = link.leadership();
   facts.leads = link.leads();
   facts.version = link.peer_version();
+  facts.level = link.peer_level();
   facts.remembers = link.peer_remembers();
   facts.remembered = link.remembered();
   if (pong) facts.holds = {pong->replica, pong->shard, pong->applied, pong->keys, pong->cache};

@@ -134,8 +134,10 @@ class ShardUpstream final : private PeerLinkHandler {
   bool is_durable() const { return term_ > 0; }
   // Whether its log can keep the replies of chains, and has room for them.
   bool keeps_reads() const {
-    return is_durable() && log_level_ >= kOldestPeerLevel && world_.clock.turn_time() >= no_chains_until_;
+    return is_durable() && level_ >= kOldestPeerLevel && world_.clock.turn_time() >= no_chains_until_;
   }
+  // Returns the highest level that a replica has reported for the shard's log, or the level of a cache.
+  ReleaseLevel level() const { return level_; }
   // Gives the request the next number of this loop's session. Its deadline is set when it is first written.
   void give_stamp(UpstreamRequest& request) {
     request.stamps = &stamps_;
@@ -297,7 +299,7 @@ class ShardUpstream final : private PeerLinkHandler {
   Address leader_;              // where the lanes are connected to,
   std::optional<Address> via_;  // relayed by this replica, if set
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet
-  ReleaseLevel log_level_ = kFirstLevel;  // the highest that a replica has reported
+  ReleaseLevel level_ = kFirstLevel;
   MonoTime no_chains_until_{};
   MonoTime lagged_at_ = MonoTime::min();  // the latest of its lanes
   std::vector<Lane> lanes_;

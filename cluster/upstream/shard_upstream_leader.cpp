@@ -104,7 +104,11 @@ PeerLink* ShardUpstream::watcher_of(const Address& address) const {
 // If a watcher's replica has answered and follows a leader that this process cannot reach, the lanes are
 // relayed by it; if it is the leader itself, the lanes can connect directly again.
 void ShardUpstream::on_link_pong(PeerLink& link, const PongMessage& pong) {
-  if (pong.shard.is_none() || pong.shard == shard_.id) log_level_ = std::max(log_level_, pong.log_level);
+  if (!shard_.is_durable() && link.leadership().term == 0) {
+    level_ = link.peer_level();
+  } else if (pong.shard.is_none() || pong.shard == shard_.id) {
+    level_ = std::max(level_, pong.log_level);
+  }
   if (const Lane* lane = lane_of(link)) {
     if (pong.is_busy) note_long_scripts(*lane);
     return;

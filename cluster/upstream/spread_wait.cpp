@@ -24,7 +24,7 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
       row_(command.row),
       resp_(command.resp),
       role_(command.role),
-      began_at_(router.world().clock.turn_time()),
+      began_at_(command.waits_since.value_or(router.world().clock.turn_time())),
       is_ending_(!blocks()) {
   encode_arguments(arguments_, command.args);
   args_ = sink_arguments(arguments_.view());
@@ -46,6 +46,12 @@ void SpreadWait::proceed() {
     is_advance_scheduled_ = false;
     advance();
   }));
+}
+
+bool SpreadWait::adopt(std::string_view reply) {
+  const bool is_adopted = !is_nothing(reply) && !reply.empty() && !has_begun_ && refusal_error_.empty();
+  is_adopted ? finish(reply) : proceed();
+  return is_adopted;
 }
 
 void SpreadWait::end() {

@@ -50,6 +50,9 @@ class SpreadWait final : private ReplySink {
 
   // Schedules a callback that acts on the current state of the keys.
   void proceed();
+  // Answers the client with what an earlier request has taken for the same command, and returns true. If `reply`
+  // has no elements, or the client has left, proceeds and returns false.
+  bool adopt(std::string_view reply);
   // Ends the wait as soon as every key has been checked once.
   void end();
   // Like end(), but no further element is popped.

@@ -12,53 +12,67 @@
 
 namespace ringhold {
 
+// Numbers the slots and unsharded databases, as unit_of() does. But while one shard owns all slots, they share
+// one number.
+struct OrderUnits {
+  bool has_one_owner = false;
+
+  std::uint32_t of(Slot slot) const {
+    const std::uint32_t unit = unit_of(slot);
+    return has_one_owner && unit < kSlotCount ? 0 : unit;
+  }
+  // Returns the number that all keys of the request have, or nullopt if there may be several. Must not be
+  // called for a request with several commands.
+  std::optional<std::uint32_t> only_of(const UpstreamRequest& request) const {
+    if (request.row->routing == Routing::kScatter) return std::nullopt;
+    if (request.context.database.is_whole()) return unit_of(request.context.database);
+    if (request.target.many_slots && !has_one_owner) return std::nullopt;
+    return of(request.target.slot);
+  }
+};
+
 // A set of slots, stored as a bitmap. An unsharded database counts as one slot.
 class SlotMask {
  public:
+  explicit SlotMask(OrderUnits units) : units_(units) {}
   void add(SlotSpan slots) {
     has_any_ = true;
     if (slots.empty()) bits_.set();
-    for (const Slot slot : slots) bits_[unit_of(slot)] = true;
+    for (const Slot slot : slots) bits_[units_.of(slot)] = true;
   }
   bool intersects(const UpstreamRequest& request) const {
     if (!has_any_) return false;
     const SlotSpan slots = request.slots();
-    return slots.empty() || std::ranges::any_of(slots, [this](Slot slot) { return bits_[unit_of(slot)]; });
+    return slots.empty() || std::ranges::any_of(slots, [this](Slot slot) { return bits_[units_.of(slot)]; });
   }
 
  private:
+  OrderUnits units_;
   std::bitset<kUnitCount> bits_;
   bool has_any_ = false;
 };
 
-// Returns the index (see unit_of()) of the slot or unsharded database that contains all keys of the request,
-// or nullopt if there may be several. Must not be called for a request with several commands.
-inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request) {
-  if (request.row->routing == Routing::kScatter) return std::nullopt;
-  if (request.context.database.is_whole()) return unit_of(request.context.database);
-  if (request.target.many_slots) return std::nullopt;
-  return unit_of(request.target.slot);
-}
-
 // The set of slots and unsharded databases that some requests use.
 class UnitSet {
  public:
+  explicit UnitSet(OrderUnits units) : units_(units) {}
   bool empty() const { return has_unit_.empty(); }
   void add(const UpstreamRequest& request) {
     has_unit_.resize(kUnitCount);
-    if (const auto unit = only_unit_of(request)) return void(has_unit_[*unit] = true);
+    if (const auto unit = units_.only_of(request)) return void(has_unit_[*unit] = true);
     if (request.slots().empty()) has_unit_.assign(kUnitCount, true);
-    for (const Slot slot : request.slots()) has_unit_[unit_of(slot)] = true;
+    for (const Slot slot : request.slots()) has_unit_[units_.of(slot)] = true;
   }
   bool intersects(const UpstreamRequest& request) const {
     if (empty()) return false;
-    if (const auto unit = only_unit_of(request)) return has_unit_[*unit];
+    if (const auto unit = units_.only_of(request)) return has_unit_[*unit];
     return request.slots().empty() ||
-           std::ranges::any_of(request.slots(), [this](Slot slot) { return has_unit_[unit_of(slot)]; });
+           std::ranges::any_of(request.slots(), [this](Slot slot) { return has_unit_[units_.of(slot)]; });
   }
 
  private:
-  // Indexed by unit_of(), which numbers the slots and the unsharded databases. Empty if the set is empty.
+  OrderUnits units_;
+  // Indexed by OrderUnits::of(). Empty if the set is empty.
   std::vector<bool> has_unit_;
 };
 
@@ -67,16 +81,18 @@ class UnitSet {
 // writes: the oldest write, and the oldest write to a different slot or database.
 class AwaitedWrites {
  public:
+  explicit AwaitedWrites(OrderUnits units) : units_(units) {}
   void add(const UpstreamRequest& request) {
     if (!request.holds_back_pushes()) return;
-    if (!request.is_run()) add(request.origin.order, only_unit_of(request));
+    if (!request.is_run()) add(request.origin.order, units_.only_of(request));
     for (const RunCommand& command : request.run.commands()) {
-      if (!command.is_answered && command.row->holds_back_pushes()) add(command.order, unit_of(command.slot));
+      if (!command.is_answered && command.row->holds_back_pushes())
+        add(command.order, units_.of(command.slot));
     }
   }
   // Returns true if a write to a slot other than `slot` has a lower sequence number than `order`.
   bool has_write_elsewhere_before(std::uint64_t order, Slot slot) const {
-    return (unit_of_oldest_ == unit_of(slot) ? oldest_order_elsewhere_ : oldest_order_) < order;
+    return (unit_of_oldest_ == units_.of(slot) ? oldest_order_elsewhere_ : oldest_order_) < order;
   }
 
  private:
@@ -88,6 +104,7 @@ class AwaitedWrites {
     unit_of_oldest_ = unit;
   }
 
+  OrderUnits units_;
   std::uint64_t oldest_order_ = UINT64_MAX;      // The sequence number of the oldest write.
   std::optional<std::uint32_t> unit_of_oldest_;  // The slot or unsharded database of the oldest write.
   // The sequence number of the oldest write to any other slot or unsharded database.
@@ -96,6 +113,9 @@ class AwaitedWrites {
 
 // A summary of one client's unanswered commands, kept up to date during one pass over its queued commands.
 struct Wave {
+  explicit Wave(OrderUnits units)
+      : awaited_writes(units), held_push_slots(units), unkept_reads(units), chained_slots(units) {}
+
   std::uint64_t oldest_write_order = UINT64_MAX;  // The sequence number of the oldest unanswered write.
   // The writes that pushes have to wait for. Empty unless `has_push` is true.
   AwaitedWrites awaited_writes;

@@ -46,6 +46,9 @@
 //      the cluster's settings: topologies of format 7, edits of settings, and a note on them in Raft's pings
 //      a blocking write names the time by which it must arrive
 //      an export names itself when it closes a shard; LOAD DIGEST also reports memory
+//      database 0 is an unsharded database while one shard has all slots
+//      commands that gave the results of Redis 7.0 give those of Redis 7.4
+//      values, commands and transactions of up to 128 MB
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -71,6 +74,12 @@ inline constexpr ReleaseLevel kLevelOfFinalAnswers = 17;
 inline constexpr ReleaseLevel kLevelOfClusterSettings = 17;
 // A closed shard tells an export from a load, and LOAD DIGEST also reports the memory of the keys.
 inline constexpr ReleaseLevel kLevelOfCompleteExports = 17;
+// While one shard has all slots, a command in database 0 may use any keys there.
+inline constexpr ReleaseLevel kLevelOfOneShard = 17;
+// Commands that gave the results of Redis 7.0 give those of Redis 7.4.
+inline constexpr ReleaseLevel kLevelOfSameResults = 17;
+// A value, command or transaction may be larger than one entry of the log.
+inline constexpr ReleaseLevel kLevelOfLargeCommands = 17;
 
 inline constexpr ReleaseLevel kOwnLevel = 17;
 

@@ -110,6 +110,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   const bool joins_later = command.offer == OfferMode::kShard;
   // An invalid command joins no queue. It is executed unchanged, which produces its error.
   if (joins_later || !key_positions(row, args, keys)) keys.clear();
+  const bool may_span_slots = keys.size() > 1 && !command.offer && !held.database.is_whole();
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
   const Stamp stamp = command.offer ? Stamp() : held.stamp;
   // The client may retry before its old connection is known to be broken.
@@ -128,6 +129,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
                                    stamp,
                                    held.sender,
                                    {}};
+  if (may_span_slots) client.slots = named_slots(row, args);
   std::vector<QueueName> names;
   std::map<std::string_view, std::size_t> indexes;
   const bool reads_streams = row.group == CommandGroup::kStream && !keys.empty();
@@ -408,6 +410,13 @@ void BlockedClients::run_wakeups() {
       finish_wakeup(*id, CommandEnd::kMoved, {});
       continue;
     }
+    if (needs_other_slots(client)) {
+      const std::vector<QueueName> names = queues_.queues_of(*id);
+      queues_.requeue(*id);
+      finish(*id, ReplyStatus::kNotOwner, {});
+      for (const QueueName& name : names) serve_queue(name);
+      continue;
+    }
     if (shard_.locks().is_active() && defer_if_locked(*id)) continue;
     if (client.is_offer) {
       offers_->make(*id);
@@ -422,6 +431,14 @@ void BlockedClients::run_wakeups() {
     execute(*id, args);
   }
   is_running_wakeups_ = false;
+}
+
+// The log checks only the first key of a wake-up for fences and locks.
+bool BlockedClients::needs_other_slots(const Client& client) const {
+  if (client.slots.size() < 2 || !shard_.placement().is_sharded(client.database)) return false;
+  const auto is_locked = [this](Slot slot) { return shard_.locks().is_closed(slot); };
+  return !shard_.accepts_all_keys() ||
+         (shard_.locks().is_active() && std::ranges::any_of(client.slots, is_locked));
 }
 
 bool BlockedClients::defer_if_locked(Id id) {
@@ -642,7 +659,8 @@ void BlockedClients::send_back_unserved_clients() {
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(client.arguments, args));
     Call call{.row = find_command(args).row, .args = args, .database = client.database};
-    if (!leads || (dispatcher_.find_keys(call) && !shard_.placement().owns(call)))
+    if (!leads || needs_other_slots(client) ||
+        (dispatcher_.find_keys(call) && !shard_.placement().owns(call)))
       finish(id, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader, {});
   }
 }

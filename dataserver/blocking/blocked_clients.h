@@ -125,6 +125,8 @@ class BlockedClients final : public HeldRequests,
     // How often the command has run in an uncommitted batch and found no element. This number tells the
     // result of the current execution from the results of those executions.
     std::uint16_t round = 0;
+    // The slots of a command that names several keys of database 0. Empty for offers.
+    std::vector<Slot> slots = {};
     // The remaining fields are used by Offers, for clients whose keys are in several slots.
     // True if the client is only told that an element is available, and pops the element with a later
     // request. This is false for XREAD, which is executed directly.
@@ -199,6 +201,9 @@ class BlockedClients final : public HeldRequests,
   // Returns true if the woken client's slot is locked. In that case the client goes back to waiting, and is
   // woken again when the slot is unlocked.
   bool defer_if_locked(Id id);
+  // Returns true if the command names several slots, and this shard may not use all of them now. Such a command
+  // is sent back.
+  bool needs_other_slots(const Client& client) const;
   void execute(Id id, const std::vector<std::string_view>& args);
   void end_execution(Client& client);
   // Answers the woken client, or lets it wait again, according to the outcome of its command.

@@ -60,8 +60,9 @@ Result<void> Dispatcher::find_keys(Call& call) {
   const bool one_slot = std::all_of(key_positions_.begin() + 1, key_positions_.end(), [&](std::uint32_t at) {
     return slot_of(call.args[at], call.database) == first;
   });
-  // In an unsharded database, the keys that a pattern (as in SORT) names may be in any slot.
-  if (one_slot && (!row.keys.patterns || shard_.placement().is_sharded(call.database))) call.slot = first;
+  call.spans_slots = !one_slot;
+  // If the whole database is here, the keys that a script or a pattern of SORT uses may be in any slot.
+  if (one_slot && (!row.keys.patterns || shard_.confines_commands(call.database))) call.slot = first;
   return {};
 }
 

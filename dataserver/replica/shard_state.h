@@ -99,6 +99,11 @@ class ShardState {
   // Without this clock, TIME in transactions and scripts has whole milliseconds.
   void set_microseconds(MicrosecondClock* clock) { microseconds_ = clock; }
 
+  // Returns true if a command in database 0 may use any key, because every slot is served here and none is locked.
+  bool offers_all_keys() const {
+    return level_ >= kLevelOfOneShard && moves_.serves_all_slots() && !locks_.any();
+  }
+
   Store& store() const { return store_; }
   // Returns the state of the shard's slot migrations.
   SlotMoves& moves() { return moves_; }

@@ -52,6 +52,11 @@ bool is_any_wanted_at(const Topology& topology, const SlotSet& units, const Shar
   return any;
 }
 
+// The shift discards the bits of the unsharded databases.
+bool has_all_slots(const SlotSet& units) {
+  return (~units << kWholeDatabases).none();
+}
+
 }  // namespace
 
 SlotMoves::SlotMoves(Store& store) : store_(store) {
@@ -73,6 +78,7 @@ Store& SlotMoves::hidden() {
 void SlotMoves::note_owned(const Id128& own) {
   own_ = topology_ == nullptr ? nullptr : topology_->find_shard(own);
   owned_ = topology_ == nullptr ? shared_units() : topology_->units_of(own_);
+  serves_all_slots_ = has_all_slots(served());
   store_.set_tenants(topology_ == nullptr ? TenantTable() : TenantTable::of_users(topology_->users));
 }
 
@@ -139,6 +145,7 @@ void SlotMoves::forget_topology() {
 
 void SlotMoves::set_fence(const std::optional<Fence>& fence) {
   fence_ = fence;
+  serves_all_slots_ = has_all_slots(served());
   store_.keep_due_in(fence ? fence->slots : SlotSet());
 }
 

@@ -47,6 +47,7 @@ class SlotMoves {
 
   // The slots that the shard serves.
   SlotSet served() const { return fence_ ? owned_ & ~fence_->slots : owned_; }
+  bool serves_all_slots() const { return serves_all_slots_; }
   // The slots that are fenced here, or arriving.
   SlotSet unsettled() const;
   bool has_arrivals() const { return !arriving_.empty(); }
@@ -113,6 +114,7 @@ class SlotMoves {
   const Shard* own_ = nullptr;  // this shard in topology_; null if it is not listed, or there is no topology
   SlotSet owned_;               // by the topology; all slots if there is none
   std::optional<Fence> fence_;
+  bool serves_all_slots_ = true;
   ByShard arriving_;  // by source shard
   UnixMs stamps_from_ = 0;
 };

@@ -15,6 +15,7 @@
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/own_limits.h"
+#include "dataserver/commands/runs_to_end.h"
 #include "dataserver/commands/trial.h"
 #include "dataserver/store/store.h"
 
@@ -25,7 +26,7 @@ namespace {
 constexpr std::string_view kNotAllowed = "ERR This Redis command is not allowed from script";
 constexpr std::string_view kForeignKey =
     "ERR Script attempted to access a non local key in a cluster node; declare all its keys in KEYS, "
-    "or use a database from 1 to 15 (SELECT) or a proxy's --one-redis address";
+    R"(or keep database 0 on one shard with "databases": [0] in servers.json)";
 
 constexpr std::string_view kForeignDatabase =
     "ERR a script can use the keys of its own database only: others may be on other shards";
@@ -135,7 +136,13 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
     select(args[1], reply);
     return true;
   }
-  if (const std::string_view why = refused(row, args); !why.empty()) return refuse(why);
+  if (const std::string_view why = refused(row, args); !why.empty()) {
+    // One Redis would have gone on, so the script must not remain half done. But the keys are not reloaded for that.
+    if (why == kForeignKey && writes != nullptr && !runs_to_end(writes) &&
+        (!writes->can_undo || writes->can_undo()))
+      writes->refuse(std::string(why), /*in_script=*/true);
+    return refuse(why);
+  }
   if (const std::string_view why = refused_by_log(writes, row, args); !why.empty()) {
     writes->refuse(std::string(why), /*in_script=*/true);
     return refuse(why);
@@ -204,13 +211,29 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   const bool is_about_keys = row.is_for_shards();
   if (!is_at_home_ && is_about_keys && row.group != CommandGroup::kScripting) return kForeignDatabase;
   // It would clear what others have on this shard.
-  if (row.id == CommandId::kFlushall && database_.is_whole()) return kNotAllowed;
+  if (row.id == CommandId::kFlushall &&
+      (database_.is_whole() || (hooks_.has_other_shards && hooks_.has_other_shards())))
+    return kNotAllowed;
   if (!rights_.may_write && (row.is_write() || is_message(row))) return kReadOnlyScript;
   // What has begun to write comes to its end.
   if (!rights_.may_add && row.has(kDenyOom) && !has_written_)
     return "OOM command not allowed when used memory > 'maxmemory'.";
   if (context_.clustered && has_foreign_key(row, args)) return kForeignKey;
+  if (!context_.clustered && !database_.is_whole() && !has_undeclared_key_) report_if_undeclared(row, args);
   return {};
+}
+
+void ScriptCalls::report_if_undeclared(const CommandRow& row, std::span<const std::string_view> args) {
+  constexpr std::size_t kSearchedKeysMax = 64;  // With more keys, the search would slow the script down.
+  if (!hooks_.on_undeclared_key || rights_.keys.size() > kSearchedKeysMax || row.has(kPubSub)) return;
+  const auto is_undeclared = [&](std::uint32_t at) {
+    return !std::ranges::contains(rights_.keys, args[at]) && rights_.slot != slot_of(args[at]);
+  };
+  has_undeclared_key_ =
+      row.routing == Routing::kScatter ||
+      ((row.routing == Routing::kKeys || row.routing == Routing::kSplit) &&
+       key_positions(row, args, positions_) && std::ranges::any_of(positions_, is_undeclared));
+  if (has_undeclared_key_) hooks_.on_undeclared_key();
 }
 
 bool ScriptCalls::has_foreign_key(const CommandRow& row, std::span<const std::string_view> args) {

@@ -34,12 +34,17 @@ class ScriptCalls final : public lua::ScriptHost {
     // For statistics: how a call has ended; and its error, unless the script replies with that.
     std::function<void(const CommandRow& row, Outcome outcome)> on_outcome;
     std::function<void(std::string_view error)> on_caught_error;
+    // Returns true if the cluster has several shards.
+    std::function<bool()> has_other_shards;
+    // The script has used a key of database 0 that it could not use if the slots were on several shards.
+    std::function<void()> on_undeclared_key;
   };
   struct Rights {
     bool may_write = true;
-    bool may_add = true;       // there is memory for it
-    std::optional<Slot> slot;  // of the keys that it has named; none: it has named none
-    acl::UserPtr user;         // null: its caller may do everything
+    bool may_add = true;                     // there is memory for it
+    std::optional<Slot> slot;                // of the keys that it has named; none: it has named none
+    std::span<const std::string_view> keys;  // that it has declared
+    acl::UserPtr user;                       // null: its caller may do everything
   };
   // `context`: of the command that runs the script. Keys expire by its time; `now` is the running clock.
   ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now, const Hooks& hooks);
@@ -66,6 +71,7 @@ class ScriptCalls final : public lua::ScriptHost {
   void select(std::string_view number, ReplyWriter& reply);
   // Why it may not be executed; empty: it may.
   std::string_view refused(const CommandRow& row, std::span<const std::string_view> args);
+  void report_if_undeclared(const CommandRow& row, std::span<const std::string_view> args);
   bool has_foreign_key(const CommandRow& row, std::span<const std::string_view> args);
 
   CommandContext& context_;
@@ -78,6 +84,7 @@ class ScriptCalls final : public lua::ScriptHost {
   std::uint64_t time_calls_ = 0;
   bool has_written_ = false;
   bool has_failed_trial_ = false;
+  bool has_undeclared_key_ = false;
   std::vector<const CommandRow*> tried_;     // the calls of a trial, which count only if it succeeds
   std::string last_error_;                   // the start of it; empty once it is reported
   std::vector<std::string_view> rewritten_;  // the full form of a short form

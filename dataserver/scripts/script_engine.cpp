@@ -384,7 +384,10 @@ bool ScriptEngine::run_script(CommandContext& context) {
   rights.may_add = !is_full || (script->has_flags && script->may_run_without_memory);
   if (is_full && !script->may_run_without_memory)
     return fail(context, "OOM command not allowed when used memory > 'maxmemory'.");
-  if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
+  if (!positions.empty()) {
+    rights.slot = slot_of(args[positions.front()]);
+    rights.keys = args.subspan(positions.front(), positions.size());
+  }
   ScriptCalls calls(context, std::move(rights), options_.now, *hooks_);
   running_ = &calls;
   running_function_ = {script->function, args};

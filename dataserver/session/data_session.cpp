@@ -182,7 +182,11 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   const Database database = client().database_of(row);
   // All keys of an unsharded database are on one shard, so any slot of the database identifies that shard.
   const Slot home{static_cast<std::uint16_t>(first_slot(database))};
-  const bool is_elsewhere = is_of_one_shard(row, database) && !placement_.ownership().owns(home);
+  const bool is_placed = placement_.is_sharded(database) && is_about_all_keys(row) &&
+                         !client().knows_cluster &&
+                         places_database_0(placement_.topology().current()->shards);
+  const bool is_elsewhere = is_placed ? !shard_.accepts_all_keys()
+                                      : is_of_one_shard(row, database) && !placement_.ownership().owns(home);
   if (client().tenant != nullptr) {
     // A tenant's command, such as FLUSHALL, may concern other shards, too.
     own_slots_in_pipeline_ = true;
@@ -231,9 +235,11 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const Slot first = call.slot ? *call.slot : slot_of(args[call.keys.front()], call.database);
   const bool pops_as_follower = broken("follower-pops") && is_owned && row.has(kBlocking) && shard_.follows();
   const bool is_split = row.routing == Routing::kSplit && row.id != CommandId::kWatch;
-  if (has_shards && !call.slot && redirects && (!is_split || !is_owned)) {
+  // A command with a stamp may have begun as a transaction across shards before, and must find that transaction.
+  const bool has_all_keys = shard_.accepts_all_keys() && call.stamp->session == 0;
+  if (has_shards && call.spans_slots && redirects && (!is_split || !is_owned)) {
     replies().error(kCrossSlot);
-  } else if (has_shards && needs_atomic(row, args, call.slot.has_value())) {
+  } else if (has_shards && !has_all_keys && needs_atomic(row, args, !call.spans_slots)) {
     forward_in_order(call);
   } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
                                   !goes_by_pipeline && (shard_.leads() || may_answer_as_follower(row)))) {

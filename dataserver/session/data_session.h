@@ -42,7 +42,10 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   void execute(const CommandRow& row, Args args) override;
   bool must_wait(const CommandRow& row) override;
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
-  bool is_sharded(Database database) const override { return placement_.is_sharded(database); }
+  bool is_sharded(Database database) const override {
+    return placement_.is_sharded(database) &&
+           (client().knows_cluster || !placement_.ownership().has_one_owner());
+  }
   bool refuses_several_slots() const override { return client().knows_cluster; }
   bool awaits_script() const override { return shard_.work().refuses(client().database); }
   UnixMs key_time() override { return shard_.log_time(); }

@@ -63,7 +63,7 @@ HeldRequests* OpenRequests::hold(const CommandMessage& message, const Call& call
 void OpenRequests::await_locks(const CommandMessage& message, const Call& call, LockGate::Ticket announced) {
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
-  LockGate::Waiter waiter = LockGate::waiter_for(call);
+  LockGate::Waiter waiter = locks_.waiter_for(call);
   waiter.until = locks_.wait_limit_for(message.deadline);
   copy.is_announced = announced != 0;
   waiter.waits_for_stuck_locks = call.row->has(kBlocking) && !call.keys.empty();

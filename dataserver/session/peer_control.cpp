@@ -129,9 +129,10 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
   if (topology_.newest() != nullptr && hello.level < kLevelOfClusterSettings &&
-      !topology_.newest()->settings.empty())
+      needs_newest_format(*topology_.newest()))
     return peer.refuse(
-        "this cluster has values of CONFIG SET, which the caller's release cannot read: upgrade it");
+        "this cluster has values of CONFIG SET or places database 0, which the caller's release cannot read: "
+        "upgrade it");
   peer.has_greeted = true;
   peer.link = hello.link;
   peer.link_generation = hello.link_generation;
@@ -359,6 +360,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   pong.is_busy = shard_.work().is_busy() || shard_.locks().has_long_work();
   pong.refuses_keys = shard_.work().is_long();
   pong.refuses_data = shard_.memory().is_full();
+  pong.has_undeclared_keys =
+      std::chrono::milliseconds(shard_.log_time() - process_.undeclared_key_used_at) < std::chrono::days(1);
   if (replica() != nullptr) {
     pong.differs = replica()->consistency().differs;
     pong.differences = replica()->consistency().differences;

@@ -113,6 +113,18 @@ bool PeerSession::is_own_shard(std::string_view shard) const {
                                                     : shard == shard_.served_shard().hex();
 }
 
+// Returns true if the sender has assumed that this shard has all slots, and the command needs them but they are not
+// all here. A sender without a topology assumes that too.
+bool PeerSession::lacks_atomic(const CommandMessage& message, const Call& call) const {
+  if (shard_.accepts_all_keys() || !placement_.is_sharded(call.database) || broken("spread-unnoticed"))
+    return false;
+  if (message.version == placement_.topology().version() && !placement_.ownership().has_one_owner())
+    return false;
+  const CommandRow& row = *call.row;
+  return needs_atomic(row, call.args, !call.spans_slots) ||
+         (call.spans_slots && row.has(kBlocking) && row.id != CommandId::kOffer);
+}
+
 // Returns true if this server serves all keys of the command.
 //
 // A command on several keys is refused as a whole, even if this shard still owns some of its slots. Later
@@ -120,11 +132,10 @@ bool PeerSession::is_own_shard(std::string_view shard) const {
 // `refused_clients_`, and all its commands are refused until the sender uses a newer topology.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
   const bool was_refused = refused_clients_.contains(message.client);
-  // A sender without a topology assumes that this is the only shard.
-  const bool lacks_atomic = message.version.is_none() && placement_.is_sharded(call.database) &&
-                            call.row->routing == Routing::kKeys &&
-                            named_slots(*call.row, call.args).size() > 1;
-  if (!was_refused && !lacks_atomic && placement_.owned_since(call, message.version)) return true;
+  const bool may_span_slots = call.spans_slots || call.row->keys.patterns;
+  if (!was_refused && !(may_span_slots && lacks_atomic(message, call)) &&
+      placement_.owned_since(call, message.version))
+    return true;
   // If a slot is being handed over, a newer topology will show the outcome.
   const bool gets_newer_topology =
       message.version < placement_.topology().version() || placement_.is_handing_over();

@@ -106,6 +106,7 @@ class PeerSession final : private StreamHandler,
   // again.
   bool has_outdated_users(TopologyVersion version);
   bool is_own_shard(std::string_view shard) const;
+  bool lacks_atomic(const CommandMessage& message, const Call& call) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
   // Returns true if this server may execute a command on all keys, such as SCAN, as the sender has routed it.
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);

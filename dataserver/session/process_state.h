@@ -53,6 +53,8 @@ struct ProcessState {
   std::optional<CopyProgress> copy;
   // Null if the server does not record events.
   ServerEvents* const events;
+  // When a script last used a key of database 0 that it had not declared.
+  UnixMs undeclared_key_used_at = 0;
 };
 
 }  // namespace ringhold

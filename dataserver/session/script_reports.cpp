@@ -13,6 +13,11 @@ void report_script_calls(LocalShard& shard, ProcessState& process, const Clock& 
     if (outcome == ScriptCalls::Outcome::kFailed) ++counts.failed_calls;
   };
   hooks.on_caught_error = [&process](std::string_view error) { process.stats.record_error(error); };
+  hooks.has_other_shards = [&shard] {
+    const TopologyPtr& topology = shard.placement().topology().current();
+    return topology != nullptr && topology->shards.size() > 1;
+  };
+  hooks.on_undeclared_key = [&process, &shard] { process.undeclared_key_used_at = shard.log_time(); };
   hooks.on_denial = [&, client_with = std::move(client_with)](
                         const acl::User& user, const acl::Denial& denial, const CommandRow& script) {
     const MonoTime now = clock.turn_time();

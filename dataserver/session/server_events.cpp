@@ -41,7 +41,7 @@ void ServerEvents::finish(std::function<void()> done) {
 // --- commands ---
 
 void ServerEvents::report(ClusterEvent event) {
-  const bool is_spread = event.database == "0" || event.database == "all";
+  const bool is_spread = (event.database == "0" && !shard_.accepts_all_keys()) || event.database == "all";
   if (is_spread && event.tenant_id == kNoTenant && shard_.placement().is_sharded({})) {
     event.shard = shard_.placement().shard_name();
     event.text += fmt::format(", only at shard '{}'", event.shard);

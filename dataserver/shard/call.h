@@ -39,6 +39,8 @@ struct Call {
   // The client's id, or 0 if there is no client. The bit kWithoutNoloop is set unless the client has asked
   // not to receive invalidations for its own writes (CLIENT TRACKING … NOLOOP).
   std::uint64_t noloop_client = 0;
+  // True if the keys at `keys` are in several slots. Set by Dispatcher::find_keys.
+  bool spans_slots = false;
 };
 
 }  // namespace ringhold

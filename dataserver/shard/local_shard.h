@@ -63,6 +63,15 @@ class LocalShard {
   ShardState& state() { return state_; }
   // Returns this server's address, its topology and the slots that it serves.
   Placement& placement() { return placement_; }
+  // Returns true if this server accepts commands on any keys of database 0, without ATOMIC. It stops doing so
+  // before a fence enters the log, so a command that it has accepted finds all its keys.
+  bool accepts_all_keys() const {
+    return placement_.ownership().count() == kSlotCount && state_.level() >= kLevelOfOneShard;
+  }
+  // Returns true if a script or SORT that ran now could use only the slot that it has named.
+  bool confines_commands(Database database) const {
+    return placement_.is_sharded(database) && !state_.offers_all_keys();
+  }
   // Returns the object that enforces --max-memory and the quotas of tenants.
   MemoryLimit& memory() { return memory_; }
   // Returns the queue in which commands wait for slots that transactions have locked.
@@ -207,7 +216,7 @@ class LocalShard {
     std::vector<SentMessage> messages;
     CommandContext context =
         state_.begin_command(call.args, call.database, is_write, now, Seed(world_.rng), reply);
-    context.clustered = placement_.is_sharded(call.database);
+    context.clustered = confines_commands(call.database);
     context.scripts = &scripts_;
     context.messages = &messages;
     context.subscribers = state_.subscribers();

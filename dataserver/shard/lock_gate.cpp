@@ -29,19 +29,27 @@ bool any_slot_of(const Call& call, Predicate holds) {
 
 }  // namespace
 
+// If the shard has all slots, a script, a transaction or SORT may use keys that it has not named.
+LockScope LockGate::scope_of(const Call& call) const {
+  const LockScope scope = lock_scope_of(*call.row, call.database);
+  const bool may_use_any_key =
+      (call.row->keys.patterns || is_transaction(*call.row)) && shard_.accepts_all_keys();
+  return scope == LockScope::kOfKeys && may_use_any_key ? LockScope::kAll : scope;
+}
+
 bool LockGate::blocks(const Call& call) const {
   if (waiters_by_sender_.contains(call.sender) && keeps_senders_order(*call.row) &&
       !broken("queued-command-overtaken"))
     return true;
   if (call.row->is_read_only() && broken("read-passes-lock")) return false;
-  const LockScope scope = lock_scope_of(*call.row, call.database);
+  const LockScope scope = scope_of(call);
   if (scope != LockScope::kOfKeys)
     return scope == LockScope::kAll && (locks_.any() || !pending_locks_.empty());
   return any_slot_of(call, [this](Slot slot) { return is_closed(slot); });
 }
 
 bool LockGate::is_locked(const Call& call) const {
-  const LockScope scope = lock_scope_of(*call.row, call.database);
+  const LockScope scope = scope_of(call);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll && locks_.any();
   return any_slot_of(call, [this](Slot slot) { return locks_.locked_since(slot).has_value(); });
 }
@@ -71,8 +79,8 @@ MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_m
 
 // --- waiters ---
 
-LockGate::Waiter LockGate::waiter_for(const Call& call) {
-  const LockScope scope = lock_scope_of(*call.row, call.database);
+LockGate::Waiter LockGate::waiter_for(const Call& call) const {
+  const LockScope scope = scope_of(call);
   // A command without keys is treated as needing all slots. A hand-over of slots must wait for such a
   // command, even if the command only waits behind another command of its sender.
   Waiter waiter{.sender = call.sender, .is_for_all = scope == LockScope::kAll || call.keys.empty()};

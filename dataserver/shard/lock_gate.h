@@ -84,7 +84,7 @@ class LockGate final : public ShardObserver {
   // checked its keys for the first time. Its client has already waited for `waited_ms`.
   MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
   // Returns a waiter for the command. The caller must still set `until` and `go`.
-  static Waiter waiter_for(const Call& call);
+  Waiter waiter_for(const Call& call) const;
   // Adds a waiter. A waiter that is added again with its previous `ticket` keeps its place in the queue.
   Ticket add(Waiter waiter, Ticket ticket = 0);
   // Makes a waiting LOCK of a transaction wait only for the locks on `slots`, which are a subset of the slots
@@ -150,6 +150,7 @@ class LockGate final : public ShardObserver {
     MonoTime since{};
   };
 
+  LockScope scope_of(const Call& call) const;
   // Schedules a check of the queue if anything is waiting.
   void release_if_needed() {
     if (!waiters_.empty() || on_ready_for_hand_over_) release_soon();

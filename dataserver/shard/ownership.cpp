@@ -26,6 +26,7 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   if (shard != nullptr && !shard->is_durable() && shard->replicas.front() != self) shard = nullptr;
   shard_ = shard == nullptr ? "" : shard->name;
   known_ = topology.version;
+  has_one_owner_ = topology.has_one_owner();
   const SlotSet ours = topology.units_of(shard);
   if (ours != (owned_ | awaited_)) changed_ = known_;
   // A new tenant's writes must not get into the log before the topology that empties its database.

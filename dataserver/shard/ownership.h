@@ -45,6 +45,8 @@ class Ownership {
   const TenantTable& tenants() const { return tenants_; }
   // Returns the number of slots that are served.
   std::uint32_t count() const { return count_; }
+  // Returns true if the newest topology assigns all slots to one shard, which may be another one.
+  bool has_one_owner() const { return has_one_owner_; }
   // Returns the shard's name in the topology, or an empty string if the topology does not list this server.
   const std::string& shard() const { return shard_; }
 
@@ -57,6 +59,7 @@ class Ownership {
   TopologyVersion known_;    // The version of the newest topology.
   TopologyVersion changed_;  // See changed_at().
   std::uint32_t count_ = 0;
+  bool has_one_owner_ = true;
   std::string shard_;
 };
 

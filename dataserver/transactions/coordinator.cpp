@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/upstream/request.h"
+
 namespace ringhold {
 
 Coordinator::Coordinator(const World& world, LocalShard& shard, Router& router)
@@ -24,15 +26,23 @@ Coordinator::Coordinator(const World& world, LocalShard& shard, Router& router)
 KnownCommand Coordinator::as_local_transaction(const Call& call) {
   const KnownCommand inner = without_atomic(*call.row, call.args);
   const TopologyPtr& topology = shard_.placement().topology().current();
-  if (inner.row == nullptr || !is_transaction(*inner.row) || runs_scripts(*inner.row) || topology == nullptr)
-    return {};
-  const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
-  if (!std::ranges::all_of(named_slots(*inner.row, inner.args), is_served)) return {};
+  if (inner.row == nullptr || topology == nullptr) return {};
   // The command may have been sent before with the same stamp. It may then have run as a transaction across
   // shards, if one of the slots had another owner at that time.
   const Stamp& stamp = *call.stamp;
   if (transactions_by_stamp_.contains({stamp.session, stamp.sequence}) ||
       shard_.state().locks().outcome_with(stamp) != nullptr)
+    return {};
+  if (shard_.accepts_all_keys()) {
+    // A read would not look for the reply that was kept for it.
+    const bool has_kept_read = inner.row->is_read_only() && shard_.state().records().has(stamp);
+    std::vector<std::uint32_t> keys;
+    const bool is_plain = is_plain_on_keys(*inner.row) && key_positions(*inner.row, inner.args, keys);
+    return is_plain && !has_kept_read ? inner : KnownCommand{};
+  }
+  const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
+  if (!is_transaction(*inner.row) || runs_scripts(*inner.row) ||
+      !std::ranges::all_of(named_slots(*inner.row, inner.args), is_served))
     return {};
   const Result<TransactionPlan> plan = plan_transaction(inner, topology);
   return plan && !plan->has_copies() ? inner : KnownCommand{};

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "cluster/upstream/request.h"
 #include "common/base/bug.h"
 #include "common/base/text.h"
 #include "common/command/effects.h"
@@ -233,7 +234,16 @@ std::size_t elements_returned_by(const CommandRow& row, CommandArguments args) {
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology) {
   TransactionPlan plan{.topology = std::move(topology), .row = command.row};
   Planner planner(plan);
-  if (command.row == nullptr || !planner.read(command)) return Error{kMalformedAtomic};
+  if (command.row == nullptr) return Error{kMalformedAtomic};
+  // A session queues such a command while one shard has all slots.
+  bool has_all_keys = false;
+  for_each_command(*command.row, command.args,
+                   [&has_all_keys](const CommandRow& row, CommandArguments /*args*/) {
+                     has_all_keys = has_all_keys || is_about_all_keys(row);
+                   });
+  if (has_all_keys && is_transaction(*command.row))
+    return Error{"EXECABORT Transaction discarded because one of its commands needs all shards."};
+  if (!planner.read(command)) return Error{kMalformedAtomic};
   planner.make_shares();
   if (plan.shares.empty() || (!is_transaction(*plan.row) && plan.commands.size() != 1))
     return Error{kMalformedAtomic};

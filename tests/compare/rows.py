@@ -24,6 +24,7 @@ METRICS = {
     "whole_ratio": Metric("÷ a whole database", 2, lower_is_better=False),
     "requests_per_s": Metric("requests/s", 0, lower_is_better=False),
     "whole_requests_per_s": Metric("requests/s in a whole database", 0, lower_is_better=False),
+    "whole_cpu_us": Metric("CPU µs in a whole database", 1),
     "peak_share": Metric("% of the peak in the surge", 0, lower_is_better=False),
     "peak_per_s": Metric("peak/s", 0, lower_is_better=False),
     "errors": Metric("errors", 0),

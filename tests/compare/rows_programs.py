@@ -29,7 +29,13 @@ def groups():
         for name, kind in KINDS.items()
         if name != "bullmq"  # its scripts make up the names of keys
     ]
-    return [*beside, Group((OURS,), lambda bench, _: DurableCluster(bench, shards=3, replicas=1), spread, rounds_max=3)]
+    what = f"{KINDS['bullmq'].what}, in database 0 and in a whole one; proxy + 1 durable shard of one replica"
+    together = [Row("programs.one_shard.bullmq", what, functools.partial(beside_whole, program="bullmq"))]
+    return [
+        *beside,
+        Group((OURS,), lambda bench, _: DurableCluster(bench, shards=3, replicas=1), spread, rounds_max=3),
+        Group((OURS,), lambda bench, _: DurableCluster(bench, shards=1, replicas=1), together, rounds_max=3),
+    ]
 
 
 @contextlib.contextmanager
@@ -46,7 +52,7 @@ def beside_whole(bench, system, program, kind=None):
             running.warm_up()
             samples.append(at_peak(bench, (system, running)))
     spread, whole = (sample["requests_per_s"] for sample in samples)
-    return {**samples[0], "whole_requests_per_s": whole, "whole_ratio": spread / whole}
+    return {**samples[0], "whole_requests_per_s": whole, "whole_ratio": spread / whole, "whole_cpu_us": samples[1]["cpu_us"]}
 
 
 def at_peak(bench, target):

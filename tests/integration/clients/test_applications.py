@@ -169,6 +169,14 @@ def in_database_0_of_three_shards(application):
         cluster.wait_shards("abcd")
 
 
+@case(timeout=240)
+def bullmq_in_database_0_of_one_shard():
+    application = APPLICATIONS["bullmq"]
+    environment = application.environment()
+    with ReplicatedCluster(3, 1, *PATIENT, flags=PATIENT) as cluster:
+        assert run(application.command(cluster.proxy), environment, cluster.leader("a").kill) == application.expected
+
+
 def with_passwords(*flags):
     passwords = workspace.new_folder("passwords") / "passwords"
     passwords.write_text("php:client:secret\n")

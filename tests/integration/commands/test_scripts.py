@@ -174,7 +174,7 @@ def keys_of_scripts_on_several_shards():
             try:
                 client.eval(script, 1, "{t}a")
             except redis.ResponseError as error:
-                assert "non local key" in str(error) and "--one-redis" in str(error), error
+                assert "non local key" in str(error) and '"databases": [0]' in str(error), error
             else:
                 raise AssertionError(script)
         eventually(lambda: whole.eval("redis.call('MSET', 'a', 1, 'b', 2) return redis.call('KEYS', '*')", 0), "databases have places")

@@ -225,14 +225,14 @@ TEST_CASE("regression: a shard whose servers come when no proxy is left is found
   CHECK(w.sim.violations().empty());
 }
 
-TEST_CASE("regression: a command on several slots that came before the topology is refused as a whole") {
+TEST_CASE("regression: a command on several slots that came before the topology takes effect once") {
   ByHand w(1, 3);
   w.bootstrap(0);
   for (const std::size_t i : {1U, 2U}) w.start(i, {.join = w.server(0).address.text()});
   w.sim.run_for(seconds(5));
   const std::vector<std::vector<std::string>> commands = {
       {"EVAL", "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])", "2", "x", "y"},
-      {"RENAMENX", "x", "y"}};
+      {"SMOVE", "from", "to", "member"}};
   std::vector<RespClient*> clients;
   const auto send_to_follower = [&] {
     for (const auto& command : commands) {
@@ -247,6 +247,7 @@ TEST_CASE("regression: a command on several slots that came before the topology 
     REQUIRE(w.sim.run_until([&] { return w.server(0).program->topology() != nullptr; }, seconds(1)));
   };
   REQUIRE(w.ask(w.connect(w.server(2).address), {"SET", "x", "1"}) == "+OK\r\n");
+  REQUIRE(w.ask(w.connect(w.server(2).address), {"SADD", "from", "member"}) == ":1\r\n");
   SUBCASE("the shard joins a cluster while the command travels to its leader") {
     w.sim.fabric().stall(*w.server(2).process, *w.server(0).process);
     send_to_follower();
@@ -266,14 +267,16 @@ TEST_CASE("regression: a command on several slots that came before the topology 
   w.sim.run_for(seconds(3));
   for (const RespClient* client : clients) {
     REQUIRE(client->replies.size() == 1);
-    CHECK(client->replies.front() == "-CLUSTERDOWN this server did not know its cluster yet; try again\r\n");
+    CHECK(client->replies.front() == ":1\r\n");
   }
-  CHECK(w.ask(*clients.front(), {"MGET", "x", "y"}) == "*2\r\n$1\r\n1\r\n$-1\r\n");
-  CHECK(w.ask(*clients.front(), commands.front()) == ":1\r\n");
+  CHECK(w.ask(*clients.front(), {"MGET", "x", "y"}) == "*2\r\n$1\r\n2\r\n$1\r\n1\r\n");
+  CHECK(w.ask(*clients.front(), {"SMEMBERS", "to"}) == "*1\r\n$6\r\nmember\r\n");
 }
 
-TEST_CASE("regression: a command on all keys that was queued before the topology does not run on one shard") {
-  ByHand w(1, 1);
+TEST_CASE(
+    "regression: a command on all keys that was queued before the topology does not run on one of two "
+    "shards") {
+  ByHand w(2, 1);
   w.bootstrap(0);
   RespClient& client = w.connect(w.server(0).address);
   std::string command;
@@ -284,8 +287,11 @@ TEST_CASE("regression: a command on all keys that was queued before the topology
     command = "DBSIZE";
   }
   REQUIRE(w.ask_all(client, {{"SET", "x", "1"}, {"MULTI"}, {"INCR", "x"}, {command}}) == "+QUEUED\r\n");
+  w.start(1, {});
   w.start_proxy();
-  REQUIRE(w.agrees_within(seconds(5)));
+  REQUIRE(w.sim.run_until(
+      [&] { return w.cluster.disagreement(w.listed).empty() && !w.topology()->has_one_owner(); },
+      seconds(10)));
   CHECK(w.ask(client, {"EXEC"}).starts_with("-EXECABORT "));
   CHECK(w.ask(client, {"GET", "x"}) == "$1\r\n1\r\n");
 }

@@ -156,6 +156,18 @@ void FileEditor::place_databases() {
     note(fmt::format("{} is to have the databases [{}]", spec.name, fmt::join(spec.databases, ", ")));
 }
 
+// Database 0 goes to one shard, or back to all.
+void FileEditor::gather_or_spread() {
+  std::vector<ShardSpec>& list = wanted_.servers;
+  if (places_database_0(list)) {
+    for (ShardSpec& spec : list) std::erase(spec.databases, 0);
+    return note("database 0 is to be spread");
+  }
+  ShardSpec& spec = list[rng_.below(list.size())];
+  spec.databases.insert(spec.databases.begin(), 0);
+  note(spec.name + " is to have database 0");
+}
+
 // All other shards give it slots at once.
 bool FileEditor::favour_one_shard() {
   constexpr std::uint32_t kFavouredWeight = 20;
@@ -180,6 +192,10 @@ bool FileEditor::change_wanted() {
     return true;
   }
   if (plan_.has_long_moves) return favour_one_shard();
+  if (plan_.gathers_slots() && !rng_.one_in(3)) {
+    gather_or_spread();
+    return true;
+  }
   const std::uint64_t kind = plan_.mixed_clients > 0 || plan_.has_traffic ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
   if (kind == 3 && plan_.has_traffic) return favour_one_shard();

@@ -45,6 +45,7 @@ class FileEditor {
   bool is_known_without(const std::string& but) const;
   bool change_replicas();
   void place_databases();
+  void gather_or_spread();
   void place_tenants();
   bool favour_one_shard();
   bool has_keys_without(const ShardSpec& spec, const Address& leaves) const;

@@ -62,6 +62,7 @@ class OrderDrill {
       : world_(world),
         stage_(world, cluster, {.name = "orderer", .host = "10.0.4.12"}, "order drill"),
         clients_{&stage_.connect(stage_.proxy().address), &stage_.connect(cluster.proxies().back().address)} {
+    if (stage_.proxy().program->topologies().front()->has_one_owner()) return;
     for (RespClient* client : clients_) stage_.ask(*client, {"SELECT", "1"});
   }
 

@@ -116,6 +116,11 @@ struct Plan {
 
   std::uint32_t servers_per_shard() const { return (replicas > 0 ? replicas : 1) + replica_spares; }
   bool has_zones() const { return zone_round_trip.count() > 0; }
+  // Most edits then put all of database 0 on one shard, or spread it again.
+  bool gathers_slots() const {
+    return (moves_slots || mixed_clients > 0 || has_traffic) && seed % 7 == 3 && !short_form &&
+           first_level == kOwnLevel;
+  }
   bool has_faults() const { return faults.total() > 0 || faults.at_edits || faults.at_scripts; }
   // The nth servers of all shards run on one machine, so proxies move leaders. Not where nothing else
   // happens: there, no leader may change.

@@ -39,14 +39,15 @@ TEST_CASE("servers file: databases that are to be on one shard") {
   CHECK(file->servers[0].databases == std::vector<std::uint8_t>{1, 2, 3, 16});
   CHECK(parse_servers_file(format_servers_file(*file))->servers == file->servers);
   CHECK(in("[]")->servers[0].databases.empty());
+  CHECK(in("[1, 0]")->servers[0].databases == std::vector<std::uint8_t>{0, 1});
   for (const auto& [written, why] : {
-           std::pair{"[0]",
-                     "line 2: database 0 is spread over all shards; only those from 1 to 15 are on one"},
+           std::pair{"[0, 0]",
+                     "line 2: database 0 is listed twice (first on line 2); it can be on one shard only"},
            std::pair{"[16]",
-                     "line 2: a database is \"one-redis\" or a number from 1 to 15, not the number 16"},
+                     "line 2: a database is \"one-redis\" or a number from 0 to 15, not the number 16"},
            std::pair{"[\"1\"]",
-                     "line 2: a database is \"one-redis\" or a number from 1 to 15, not the text '1'"},
-           std::pair{"2", "line 2: \"databases\" is the number 2; list numbers from 1 to 15, as in [1, 2]"},
+                     "line 2: a database is \"one-redis\" or a number from 0 to 15, not the text '1'"},
+           std::pair{"2", "line 2: \"databases\" is the number 2; list numbers from 0 to 15, as in [1, 2]"},
            std::pair{"[15]",
                      "line 3: database 15 is listed twice (first on line 2); it can be on one shard only"},
        }) {
