@@ -17,6 +17,7 @@
 #include "client/text/move_view.h"
 #include "client/text/status_fields.h"
 #include "client/text/subcommand_help.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/resp/error_kinds.h"
 
@@ -184,8 +185,9 @@ int drain(const Session& session, Connection& connection, const std::vector<std:
   }
   const std::string host = printable(words.back());
   if (!why.empty() || interrupted())
-    return report(Error{fmt::format(
-        "{0} must not be stopped yet: {1}. `ringhold cluster undrain {0}` ends the drain", host, why)});
+    return report(
+        Error{fmt::format("{} must not be stopped yet: {}. `ringhold cluster undrain {}` ends the drain",
+                          host, why, shell_word(host))});
   const bool as_json = session.output.format == OutputFormat::kJson;
   return print(as_json ? "\"OK\"\n" : fmt::format("{} has no leaders, and may be stopped\n", host))
              ? kExitOk

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "client/modes/interrupt.h"
+#include "common/base/shell_word.h"
 #include "common/base/standard_streams.h"
 
 namespace ringhold::client {
@@ -23,8 +24,7 @@ std::string access_advice(const Session& session, std::string_view error) {
   const auto says = [error](std::string_view text) { return error.find(text) != std::string_view::npos; };
   const auto options_for = [&session](std::string_view name) {
     const std::string stem = (std::filesystem::path(session.certs_folder) / name).string();
-    return fmt::format("--cert {0}{1}.crt{0} --key {0}{1}.key{0}",
-                       stem.find(' ') == std::string::npos ? "" : "'", stem);
+    return fmt::format("--cert {} --key {}", shell_word(stem + ".crt"), shell_word(stem + ".key"));
   };
   if (says("needs the role admin; this connection"))
     return fmt::format("start ringhold with {}", options_for("admin"));

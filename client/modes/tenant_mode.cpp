@@ -9,6 +9,7 @@
 
 #include "client/modes/transfer_mode.h"
 #include "client/text/subcommand_help.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/tenants/tenants.h"
 
@@ -32,14 +33,6 @@ Result<std::vector<std::string>> tenant_settings_of(std::span<const std::string>
 // Returns true if a line of ACL LIST contains the rule.
 bool has_rule(const std::string& line, const std::string& rule) {
   return line.find(" " + rule + " ") != std::string::npos;
-}
-
-std::string shell_word(const std::string& word) {
-  if (to_lower(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789@:/._-") == std::string::npos)
-    return word;
-  std::string text = "'";
-  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return text + "'";
 }
 
 // Returns example command lines for the tenant's application. They name the tenant's own certificate, which is never

@@ -89,6 +89,44 @@ Result<std::chrono::milliseconds> parse_duration_in(std::string_view text, std::
   return std::chrono::milliseconds(thousandths * factor / 1000);
 }
 
+// An inclusive range of characters. UTF-8 sorts as its code points do.
+using CharacterRange = std::pair<std::string_view, std::string_view>;
+constexpr CharacterRange kControls[] = {{std::string_view("\0", 1), "\x1f"},
+                                        {"\x7f", "\xc2\x9f"},                // DEL, and U+0080 to U+009F
+                                        {"\xe2\x80\xa8", "\xe2\x80\xae"},    // U+2028 to U+202E
+                                        {"\xe2\x81\xa6", "\xe2\x81\xa9"}};   // U+2066 to U+2069
+constexpr CharacterRange kInvisible[] = {{"\xc2\xa0", "\xc2\xa0"},           // U+00A0
+                                         {"\xc2\xad", "\xc2\xad"},           // U+00AD
+                                         {"\xd8\x9c", "\xd8\x9c"},           // U+061C
+                                         {"\xe2\x80\x80", "\xe2\x80\x8f"},   // U+2000 to U+200F
+                                         {"\xe2\x80\xaf", "\xe2\x80\xaf"},   // U+202F
+                                         {"\xe2\x81\x9f", "\xe2\x81\xaf"},   // U+205F to U+206F
+                                         {"\xef\xbb\xbf", "\xef\xbb\xbf"}};  // U+FEFF
+
+bool is_among(std::span<const CharacterRange> ranges, std::string_view character) {
+  return std::any_of(ranges.begin(), ranges.end(), [character](const CharacterRange& range) {
+    return range.first <= character && character <= range.second;
+  });
+}
+
+// Returns only the first byte if the text does not begin with valid UTF-8.
+std::string_view first_character_of(std::string_view bytes) {
+  return bytes.substr(0, std::max<std::size_t>(utf8_sequence_length(bytes), 1));
+}
+
+// A malformed byte counts as a control character.
+bool is_control(std::string_view character) {
+  return utf8_sequence_length(character) == 0 || is_among(kControls, character);
+}
+
+void append_character(std::string& text, std::string_view character, bool is_escaped) {
+  if (!is_escaped) {
+    text += character;
+    return;
+  }
+  for (const char byte : character) text += fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
+}
+
 }  // namespace
 
 std::optional<std::int64_t> parse_int64(std::string_view text) {
@@ -183,36 +221,20 @@ std::string format_bytes(std::uint64_t bytes) {
 
 std::string printable(std::string_view bytes, std::size_t bytes_max) {
   std::string text;
-  for (const char c : bytes.substr(0, bytes_max)) {
-    if (c >= 0x20 && c < 0x7f && c != '\\') {
-      text.push_back(c);
-    } else {
-      text += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-    }
+  for (std::size_t at = 0; at < bytes.size();) {
+    const std::string_view character = first_character_of(bytes.substr(at));
+    at += character.size();
+    if (at > bytes_max) return text + "...";
+    append_character(text, character, is_control(character) || is_among(kInvisible, character));
   }
-  if (bytes.size() > bytes_max) text += "...";
   return text;
 }
 
 std::string escape_controls(std::string_view bytes) {
-  // Inclusive ranges; UTF-8 sorts as its code points do.
-  constexpr std::pair<std::string_view, std::string_view> kControls[] = {
-      {std::string_view("\0", 1), "\x1f"},
-      {"\x7f", "\xc2\x9f"},               // DEL, and U+0080 to U+009F
-      {"\xe2\x80\xa8", "\xe2\x80\xae"},   // U+2028 to U+202E
-      {"\xe2\x81\xa6", "\xe2\x81\xa9"}};  // U+2066 to U+2069
   std::string text;
   while (!bytes.empty()) {
-    const std::size_t size = utf8_sequence_length(bytes);
-    const std::string_view character = bytes.substr(0, std::max<std::size_t>(size, 1));
-    const auto has_it = [character](const auto& range) {
-      return range.first <= character && character <= range.second;
-    };
-    if (size == 0 || std::any_of(std::begin(kControls), std::end(kControls), has_it)) {
-      text += printable(character);
-    } else {
-      text += character;
-    }
+    const std::string_view character = first_character_of(bytes);
+    append_character(text, character, is_control(character));
     bytes.remove_prefix(character.size());
   }
   return text;

@@ -43,8 +43,9 @@ Result<std::chrono::milliseconds> parse_duration_with_unit(std::string_view text
 // "512 B", "1.5 GB", in powers of 1024.
 std::string format_bytes(std::uint64_t bytes);
 
-// Escapes bytes of unknown origin for a message or a log line: printable ASCII is unchanged, the rest becomes
-// \xNN. Shortened with "..." after `bytes_max` bytes.
+// Escapes a name or other bytes of unknown origin for a message or a log line. It is like escape_controls(),
+// but also escapes invisible characters, and shortens with "..." after `bytes_max` bytes. Text that is
+// escaped already stays as it is, so a name looks the same however many programs have passed it on.
 std::string printable(std::string_view bytes, std::size_t bytes_max = 64);
 // Makes one line of valid UTF-8 that cannot steer a terminal: control characters, line and paragraph
 // separators, overrides of the writing direction and malformed bytes become \xNN. Other text is unchanged.

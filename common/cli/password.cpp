@@ -16,6 +16,7 @@
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/base/password_text.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
 #include "common/base/utf8.h"
@@ -128,7 +129,7 @@ Result<std::string> read_password_file(const std::string& path) {
   struct stat status {};
   if (fstat(file.get(), &status) != 0) return Error{fmt::format("{}: {}", path, std::strerror(errno))};
   if (S_ISREG(status.st_mode) && is_open_to_others(status.st_mode)) {
-    return Error{fmt::format("{} can be read by others; run: chmod 600 {}", path, path)};
+    return Error{fmt::format("{} can be read by others; run: chmod 600 {}", path, shell_word(path))};
   }
   auto line = read_saved_line(file.get());
   if (!line) return Error{fmt::format("{}: {}", path, line.error().message)};

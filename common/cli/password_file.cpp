@@ -8,6 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/base/sha256.h"
+#include "common/base/shell_word.h"
 #include "common/cli/password.h"
 #include "common/disk/files.h"
 
@@ -20,7 +21,7 @@ Result<std::string> read_password_text(const std::string& path) {
   if (!mode) return Error{"--password-file: " + mode.error().message};
   if (is_open_to_others(*mode)) {
     return Error{fmt::format("--password-file: {} is open to other users (mode {:04o}); run: chmod 600 {}",
-                             path, *mode, path)};
+                             path, *mode, shell_word(path))};
   }
   auto text = read_whole_file(path, limits::kPasswordFileBytesMax);
   if (!text) return Error{"--password-file: " + text.error().message};

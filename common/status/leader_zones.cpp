@@ -12,7 +12,8 @@
 namespace ringhold {
 
 bool is_zone_name(std::string_view name) {
-  return name.size() <= limits::kZoneNameBytesMax && printable(name, limits::kZoneNameBytesMax) == name;
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '\\'; };
+  return name.size() <= limits::kZoneNameBytesMax && std::ranges::all_of(name, is_plain);
 }
 
 Result<LeaderZones> LeaderZones::parse(std::string_view text) {

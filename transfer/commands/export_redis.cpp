@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
@@ -291,7 +292,8 @@ class RedisDestination final : public ExportDestination {
       if (origin != number) databases.push_back(fmt::format("{}={}", number, source_database_name(origin)));
     }
     std::string command =
-        "ringhold verify " + name().substr(0, options_.url.database ? name().rfind('/') : name().size());
+        "ringhold verify " +
+        shell_word(name().substr(0, options_.url.database ? name().rfind('/') : name().size()));
     if (!databases.empty()) command += fmt::format(" --database {}", fmt::join(databases, ","));
     if (!selection.source_tenant().empty()) command += " --tenant " + selection.source_tenant();
     return command;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/base/shell_word.h"
 #include "transfer/export/limits.h"
 #include "transfer/load/load_run.h"
 
@@ -49,7 +50,7 @@ Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& dest
   LoadSpec spec{.name = checksum(fmt::format("export {}", selection.sources().bits())),
                 .databases = selection.sources(),
                 .has_functions = !selection.is_partial(),
-                .title = fmt::format("export {}{} --finish", destination, selection.text())};
+                .title = fmt::format("export {}{} --finish", shell_word(destination), selection.text())};
   target->choose_job(spec.name);
   ClosingJob job(cluster, std::move(spec), std::move(*target));
   job.compare_lives();

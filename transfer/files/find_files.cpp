@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/formats/aof_manifest.h"
 #include "transfer/files/file_kinds.h"
@@ -62,7 +63,8 @@ std::optional<std::pair<std::string_view, std::uint64_t>> number_of_part(std::st
 }
 
 Error ringhold_file_error(const std::string& path, std::string_view what) {
-  return {fmt::format("{} is {} of Ringhold, not of Redis: use `ringhold restore {}`", path, what, path)};
+  return {fmt::format("{} is {} of Ringhold, not of Redis: use `ringhold restore {}`", path, what,
+                      shell_word(path))};
 }
 
 class FileFinder {

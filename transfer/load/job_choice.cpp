@@ -42,8 +42,14 @@ JobChoice::JobChoice(std::string id, const std::vector<std::string>& places, con
 }
 
 bool JobChoice::fits(const LoadSpec& spec) const {
-  const std::string title = spec.title + " ";
-  const auto is_in_title = [&title](const std::string& phrase) {
+  // A source is quoted only if it has to be, so the quotes are not compared.
+  const auto unquoted = [](std::string text) {
+    std::erase_if(text, [](char c) { return c == '\'' || c == '\\'; });
+    return text;
+  };
+  const std::string title = unquoted(spec.title) + " ";
+  const auto is_in_title = [&](const std::string& given) {
+    const std::string phrase = unquoted(given);
     return std::ranges::any_of(
         std::initializer_list<std::string>{" " + phrase + " ", "/" + phrase + " ", " " + phrase + "/ ",
                                            "/" + phrase + "/ "},

@@ -39,6 +39,8 @@ struct LoadRequest {
 
   // Returns the command line that repeats this load. It is used as LoadSpec::title.
   std::string command() const;
+  // Returns true if the job with this LoadSpec::title has the same subcommand and source, and further options.
+  bool has_source_of(std::string_view job_title) const;
   // Returns the job's name (LoadSpec::name), which is equal for equal command lines.
   std::uint64_t name() const;
 };

@@ -235,7 +235,7 @@ class SourceLoad {
     const DatabaseSet filled = target_.filled(options_.spec.databases);
     for (const TargetShard& shard : target_.shards) {
       for (const LoadJob& job : shard.status.jobs) {
-        const bool has_followed = job.spec.has_commands && job.spec.title.starts_with(request_.title + " ");
+        const bool has_followed = job.spec.has_commands && request_.has_source_of(job.spec.title);
         if (job.phase == LoadPhase::kDone && job.spec.databases.meets(filled) &&
             (has_followed || job.spec.name == options_.spec.name))
           return &job;

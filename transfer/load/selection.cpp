@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/tenants/database_name.h"
 #include "transfer/base/pieces.h"
@@ -209,7 +210,7 @@ std::string Selection::text() const {
   if (!source_tenant_.empty()) text += " --tenant " + source_tenant_;
   if (target_tenant_ != source_tenant_) text += "=" + target_tenant_;
   if (!shard_.empty()) text += " --shard " + shard_;
-  return match_ ? fmt::format("{} --match '{}'", text, pattern_) : text;
+  return match_ ? text + " --match " + shell_quoted(pattern_) : text;
 }
 
 std::string describe(DatabaseSet databases) {

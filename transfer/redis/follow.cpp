@@ -47,8 +47,8 @@ std::optional<Report> report_if_finished(Cluster& cluster, const Target& target,
     for (const LoadJob& job : shard.status.jobs) {
       const bool is_same = job.spec.name == request.name();
       // A finished import of the same source into other databases is no obstacle.
-      if (job.phase != LoadPhase::kDone || !job.spec.has_commands ||
-          !job.spec.title.starts_with(request.title + " ") || (!is_same && !filled.meets(job.spec.databases)))
+      if (job.phase != LoadPhase::kDone || !job.spec.has_commands || !request.has_source_of(job.spec.title) ||
+          (!is_same && !filled.meets(job.spec.databases)))
         continue;
       Report report;
       (is_same ? report.lines.emplace_back() : report.failure) = fmt::format(

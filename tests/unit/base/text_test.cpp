@@ -1,4 +1,5 @@
 #include "common/base/text.h"
+#include "common/base/shell_word.h"
 
 #include <doctest/doctest.h>
 
@@ -61,8 +62,21 @@ TEST_CASE("format_bytes: whole bytes, and one decimal of larger units") {
 }
 
 TEST_CASE("printable: no control character gets through") {
-  CHECK(printable("a\nb\\") == "a\\x0ab\\x5c");
+  CHECK(printable("a\nb\\") == "a\\x0ab\\");
   CHECK(printable("abcdef", 3) == "abc...");
+}
+
+TEST_CASE("printable: a name is escaped once, and text stays text") {
+  CHECK(printable("CORP\\jürgen") == "CORP\\jürgen");
+  CHECK(printable(printable("\xff\n\xc2\xa0")) == "\\xff\\x0a\\xc2\\xa0");
+  CHECK(printable("aü", 2) == "a...");
+}
+
+TEST_CASE("shell_word: a shell reads the word back") {
+  CHECK(shell_word("/var/größe-1.rh") == "/var/größe-1.rh");
+  CHECK(shell_word("my files/$x") == "'my files/$x'");
+  CHECK(shell_word("it's") == R"('it'\''s')");
+  CHECK(shell_word("") == "''");
 }
 
 TEST_CASE("escape_controls: text stays, and nothing else") {

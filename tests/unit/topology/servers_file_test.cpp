@@ -175,7 +175,7 @@ const BadFile kBadFiles[] = {
     {"{\"servers\": [\n{\"name\":\"a\"}]}", 2, "shard 'a' has no \"replicas\""},
     {"{\"servers\": [{\n\"name\":\n\"\"}]}", 3, "\"name\" is the text ''; write 1 to 128 letters"},
     {"{\"servers\": [{\n\"name\": \"a b\"}]}", 2, "\"name\" is the text 'a b'"},
-    {"{\"servers\": [{\n\"name\": \"\xC3\xA4\"}]}", 2, "\"name\" is the text '\\xc3\\xa4'"},
+    {"{\"servers\": [{\n\"name\": \"\xC3\xA4\"}]}", 2, "\"name\" is the text 'ä'"},
     {"{\"servers\": [{\n\"name\": \"a\\u0000\"}]}", 2, "\"name\" is the text 'a\\x00'"},
     {"{\"servers\": [{\n\"name\": 1}]}", 2, "\"name\" is the number 1"},
     {"{\"servers\": [{\"name\": \"a\", \"replicas\":\n[]}]}", 2,
