@@ -13,7 +13,7 @@ groups:
         annotations:
           summary: Shard {{ $labels.shard }} has no leader that a proxy can reach. Commands on its keys fail.
           description: Start its servers again, or repair the network to them. `ringhold status` shows which of them are down, and why.
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/errors#replies-the-shard-cannot-be-reached
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/troubleshooting#a-shard-is-down
 
       - alert: RingholdServerDown
         expr: up{job="ringhold"} == 0
@@ -148,12 +148,12 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: The archive that should get every write is {{ $value | humanizeDuration }} behind. Newer writes are in no backup.
+          summary: The archive that should get every write is {{ $value | humanizeDuration }} behind. It lacks the newer writes.
           description: See whether `ringhold backup --follow` still runs, and what it reports. Started again, it catches up; `ringhold backup DEST --abort` ends it for good.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#the-age-of-backups
 
       - alert: RingholdNewestBackupOld
-        expr: max by (job) (ringhold_archive_age_seconds) > 26 * 3600
+        expr: max by (job) (ringhold_archive_age_seconds unless ringhold_archive_follows == 1) > 26 * 3600
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -124,6 +124,14 @@ ShardMemory Control::memory_of(const Shard& shard, const Server& leader) const {
 
 // Adds the figures that the shard's leader has reported.
 void Control::add_figures(ShardStatus& status, const Shard& shard) const {
+  // Every replica knows of the backups, which matter most when the shard has no leader.
+  for (const Address& address : shard.replicas) {
+    const auto server = servers_.find(address);
+    if (server == servers_.end() || !server->second.pong) continue;
+    const TransferFigures& known = server->second.pong->transfers;
+    if (known.backup_at > status.archive.until)
+      status.archive = archive_status(known.backup_at, known.is_followed, world_.clock.wall_ms());
+  }
   const auto found = servers_.find(reporting_leader(shard));
   if (found == servers_.end() || !found->second.pong) return;
   const PongMessage& leader = *found->second.pong;
@@ -138,7 +146,8 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   status.ops = found->second.ops;
   status.release_level = leader.log_level;
   const TransferFigures& transfers = leader.transfers;
-  status.archive = archive_status(transfers.backup_at, transfers.is_followed, world_.clock.wall_ms());
+  if (link.leads())
+    status.archive = archive_status(transfers.backup_at, transfers.is_followed, world_.clock.wall_ms());
   status.jobs = transfers.jobs;
   status.copy = transfers.copy;
   status.left_out_users = transfers.left_out_users;

@@ -238,18 +238,21 @@ std::string backup_text(const Json& backup, const std::vector<Json>& shards, con
   const auto age_ms = number_of(backup, "age_ms");
   const bool follows = field(backup, "follows") == true;
   const auto is_known = [](const Json& shard) { return number_of(shard, "keys").has_value(); };
-  const bool are_known = !shards.empty() && std::all_of(shards.begin(), shards.end(), is_known);
-  if (!backup.is_object() || (!age_ms && !are_known)) return "";
+  const bool are_known = std::all_of(shards.begin(), shards.end(), is_known);
+  if (!backup.is_object() || shards.empty()) return "";
   const bool is_stale = follows && age_ms.value_or(0) > kStaleMs;
   std::string text;
-  if (!age_ms) {
-    text = follows ? "the first one is being made" : "none yet; `ringhold backup DIR` makes one";
+  if (!age_ms && !are_known) {
+    text = "not known while a shard does not answer";
+  } else if (!age_ms) {
+    text = follows ? "a continuous backup was started, and cannot restore anything yet"
+                   : "none yet; `ringhold backup DIR` makes one";
   } else if (is_stale) {
     text =
         fmt::format("the continuous backup is {} behind; see whether `ringhold backup --follow` still runs",
                     duration_text(*age_ms / 1000));
   } else {
-    text = follows ? fmt::format("the continuous backup is running, {} behind", duration_text(*age_ms / 1000))
+    text = follows ? fmt::format("the continuous backup is {} behind", duration_text(*age_ms / 1000))
                    : fmt::format("the newest is {} old", duration_text(*age_ms / 1000));
   }
   text = fitted("backup: " + text, style.columns);

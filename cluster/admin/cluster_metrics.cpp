@@ -105,7 +105,10 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
   out.family("ringhold_servers_file_behind", Kind::kGauge,
              "Whether servers.json lacks an edit that was made elsewhere.")
       .sample(status.behind ? 1 : 0);
-  write_archive_metrics(out, archive_of(status.shards));
+  // While no shard answers, nothing is known of the backups.
+  const auto has_answered = [](const ShardStatus& shard) { return shard.bytes || shard.archive.age_ms; };
+  if (status.shards.empty() || std::ranges::any_of(status.shards, has_answered))
+    write_archive_metrics(out, archive_of(status.shards));
   write_job_metrics(out, jobs_of(status.shards));
   write_tenant_use_metrics(out, status.tenants);
   write_tenant_key_metrics(out, status.tenants);
@@ -116,8 +119,10 @@ void write_archive_metrics(MetricsWriter& out, const ArchiveStatus& archive) {
              "Whether an archive is meant to get every write (ringhold backup --follow).")
       .sample(archive.follows ? 1 : 0);
   if (!archive.age_ms) return;
-  out.family("ringhold_archive_age_seconds", Kind::kGauge,
-             "Age of the newest moment that a backup can restore; absent if there has been no backup.")
+  out.family(
+         "ringhold_archive_age_seconds", Kind::kGauge,
+         "Age of the newest moment that the continuous backup, or else any backup, can restore; absent if "
+         "no backup is known.")
       .sample(static_cast<double>(*archive.age_ms) / 1000);
 }
 

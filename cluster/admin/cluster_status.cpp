@@ -203,6 +203,7 @@ Json flushes_json(const FlushStats& flushes) {
 Json backup_json(const std::vector<ShardStatus>& shards) {
   const ArchiveStatus archive = archive_of(shards);
   Json json = {{"age_ms", number_or_null(archive.age_ms)}, {"follows", archive.follows}};
+  if (archive.age_ms) json["until_ms"] = archive.until;
   for (const ShardStatus& shard : shards) {
     if (!shard.copy) continue;
     json["copies"].push_back({{"shard", shard.name},
@@ -258,13 +259,13 @@ std::vector<const ReplicaStatus*> ShardStatus::servers() const {
 ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now) {
   if (backup_at == 0) return {std::nullopt, follows};
   // The archiver's clock may be ahead.
-  return {std::max<std::int64_t>(0, now - backup_at), follows};
+  return {std::max<std::int64_t>(0, now - backup_at), follows, backup_at};
 }
 
 ArchiveStatus archive_of(const std::vector<ShardStatus>& shards) {
   ArchiveStatus all;
   for (const ShardStatus& shard : shards) {
-    all.age_ms = std::max(all.age_ms, shard.archive.age_ms);
+    if (shard.archive.age_ms > all.age_ms) all = {shard.archive.age_ms, all.follows, shard.archive.until};
     all.follows = all.follows || shard.archive.follows;
   }
   return all;
@@ -300,6 +301,8 @@ ClusterStatus status_of_topology(const Topology* topology) {
     status.shards.push_back(std::move(entry));
   }
   for (const auto owner : topology->slots) ++status.shards[owner].slots;
+  for (std::uint32_t unit = kSlotCount; unit < topology->units(); ++unit)
+    status.shards[topology->owner_of_unit(unit)].placed.push_back(database_of(first_slot_of(unit)));
   return status;
 }
 
@@ -315,6 +318,9 @@ std::string cluster_status_json(const ClusterStatus& status) {
     shards.push_back(shard_json(shard));
     for (const ReplicaStatus& replica : shard.leaving_replicas)
       shards.back()["leaving_replicas"].push_back(replica_json(shard, replica));
+    for (const Database database : shard.placed) {
+      if (!database.is_for_tenants()) shards.back()["placed"].push_back(name_of(database));
+    }
     if (shard.bytes && shard.memory.room > 0)
       shards.back().update(
           {{"room_bytes", shard.memory.room}, {"fill", shard.fill()}, {"evicts", shard.memory.evicts}});

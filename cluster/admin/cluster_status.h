@@ -68,10 +68,11 @@ struct ReplicaStatus {
   }
 };
 
-// The newest backup that `ringhold backup` has made.
+// The continuous backup that is furthest behind, or else the newest backup (ArchiveClaims::coverage).
 struct ArchiveStatus {
   std::optional<std::int64_t> age_ms;  // of the newest moment that it can restore; nullopt: there is none
   bool follows = false;                // an archive is meant to get every write
+  UnixMs until = 0;                    // that moment
 };
 // `backup_at`: 0 if there has been no backup.
 ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now);
@@ -133,6 +134,8 @@ struct ShardStatus {
   std::vector<ReplicaStatus> leaving_replicas = {};
   // False: no replica has reported its members, so there may be leaving ones that are not shown.
   bool knows_members = true;
+  // The whole databases that the topology places here. Unlike `databases`, they are known while it is down.
+  std::vector<Database> placed = {};
 
   // `replicas`, and then `leaving_replicas`.
   std::vector<const ReplicaStatus*> servers() const;

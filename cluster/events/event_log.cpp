@@ -28,7 +28,7 @@ bool has_same_origin(const ClusterEvent& a, const ClusterEvent& b) {
 
 void EventLog::record(ClusterEvent event) {
   if (event.time == 0) event.time = world_.clock.wall_ms();
-  event.last = event.time;
+  if (event.last == 0) event.last = event.time;
   event.via = name_;
   if (event.series == 0) event.series = series_by_content(event);
   const bool is_own = event.id == 0;

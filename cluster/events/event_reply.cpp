@@ -30,12 +30,12 @@ bool may_see(const EventQuery& query, const ClusterEvent& event) {
 }
 
 EventJson text_or_null(const std::string& text) {
-  return text.empty() ? EventJson(nullptr) : EventJson(escape_controls(text));
+  return text.empty() ? EventJson(nullptr) : EventJson(printable(text, text.size()));
 }
 
 EventJson caller_json(const std::optional<EventCaller>& by) {
   if (!by) return nullptr;
-  return {{"user", escape_controls(by->user)},
+  return {{"user", printable(by->user, by->user.size())},
           {"certificate", text_or_null(by->certificate)},
           {"address", escape_controls(by->address)},
           {"name", text_or_null(by->name)}};
@@ -57,6 +57,8 @@ EventJson event_json(const ClusterEvent& event, bool shows_servers) {
                     {"by", caller_json(event.by)},
                     {"via", text_or_null(shows_servers ? event.via : "")}};
   if (is_backup && !event.database.empty()) json["archive"] = escape_controls(event.database);
+  // See ServerEvents::record_backup.
+  if (is_backup && event.count == 1 && event.time != event.last) json["covers_to_ms"] = event.time;
   // Only a one-time backup can complete, and its event then has the severity kGood.
   if (is_backup && event.amount != 0)
     json.update({{"covers_from_ms", event.amount}, {"continuous", event.severity != EventSeverity::kGood}});

@@ -53,8 +53,18 @@ std::optional<std::uint64_t> ArchiveClaims::stored_by_continuous_backups(UnixMs 
   return followers.stored_by_all(now);
 }
 
-bool ArchiveClaims::is_followed() const {
-  return std::any_of(claims_.begin(), claims_.end(), [](const auto& claim) { return claim.second.follows; });
+ArchiveClaims::Coverage ArchiveClaims::coverage(UnixMs now) const {
+  // An archiver renews its claim every minute while it copies a snapshot.
+  constexpr std::chrono::minutes kCopySilenceMax{2};
+  Coverage least{backup_at_};
+  for (const auto& [archive, claim] : claims_) {
+    if (!claim.follows) continue;
+    const bool is_starting = claim.backup_at == 0;
+    if (is_starting && backup_at_ != 0 && std::chrono::milliseconds(now - claim.time) < kCopySilenceMax)
+      continue;
+    least = {std::min({least.until, claim.time, is_starting ? backup_at_ : claim.backup_at}), true};
+  }
+  return least;
 }
 
 void ArchiveClaims::write(WireWriter& out) const {

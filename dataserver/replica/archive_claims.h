@@ -21,10 +21,14 @@ class ArchiveClaims {
   std::optional<std::uint64_t> stored_by_all(UnixMs now) const;
   // Like stored_by_all(), but considers only continuous backups.
   std::optional<std::uint64_t> stored_by_continuous_backups(UnixMs now) const;
-  // Returns true if a continuous backup is registered to receive this shard's log.
-  bool is_followed() const;
-  // Returns the latest point in time that some archive can restore, or 0 if there has been no backup.
-  UnixMs backup_at() const { return backup_at_; }
+  struct Coverage {
+    UnixMs until = 0;  // The latest point in time that can be restored, or 0 if there is none.
+    bool is_continuous = false;
+  };
+  // Describes the continuous backup that is furthest behind, so that no other backup hides that it has
+  // stopped. Without one, it describes the newest backup. So it does while a continuous backup makes its
+  // first copy, because that one is not behind yet.
+  Coverage coverage(UnixMs now) const;
 
   // Returns the last acknowledgement of each archive.
   const std::map<Id128, ArchiveAck>& all() const { return claims_; }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/base/shell_word.h"
 #include "common/base/text.h"
 #include "common/process/command_event.h"
 #include "dataserver/archive/archive_replies.h"
@@ -71,27 +72,41 @@ void ServerEvents::on_transfer_command(const Call& call, std::uint64_t client) {
 }
 
 // A backup sends the same token to all shards, so their events get the same id. An export has no backup time,
-// and is not recorded.
+// and is not recorded. If an event ends a period that can be restored, its `time` is the end of that period,
+// and its `last` is the present.
 void ServerEvents::record_backup(std::string_view argument, std::uint64_t client) {
   std::string_view encoded_note;
-  const std::optional<ArchiveAck> ack = decode_archive_ack(argument, &encoded_note);
+  std::optional<ArchiveAck> ack = decode_archive_ack(argument, &encoded_note);
   if (!ack) return;
   const ArchiveNote note = decode_archive_note(encoded_note);
-  const auto record = [&](std::string_view what, std::uint64_t id, EventSeverity severity, UnixMs from) {
+  const auto record = [&](std::string_view what, std::uint64_t id, EventSeverity severity, UnixMs from,
+                          UnixMs to = 0) {
+    const UnixMs now = world_.clock.wall_ms();
     log_.record({.kind = EventKind::kBackup,
                  .severity = severity,
-                 .text = fmt::format("`ringhold backup{}{}{}` {}", note.location.empty() ? "" : " ",
-                                     note.location, ack->follows ? " --follow" : "", what),
+                 .text = fmt::format("`ringhold backup{}{}` {}",
+                                     note.location.empty() ? "" : " " + shell_word(note.location),
+                                     ack->follows ? " --follow" : "", what),
                  .id = id,
                  .series = checksum(ack->archive.hex()),
+                 .time = to != 0 ? to : now,
+                 .last = to == now ? now + 1 : now,
                  .database = note.location,
                  .client = client,
                  .amount = static_cast<std::uint64_t>(from)});
   };
+  if (ack->kind == ArchiveAck::Kind::kRelease && ack->token == 0) {
+    const auto& claims = shard_.state().claims().all();
+    const auto ended = claims.find(ack->archive);
+    if (ended == claims.end() || !ended->second.follows) return;
+    ack = ended->second;
+    return record("was given up", checksum("end of backup", ack->token), EventSeverity::kWarning, 0,
+                  ack->backup_at);
+  }
   const std::uint64_t run = checksum("backup", ack->token);
   if (!ack->follows) {
     if (ack->kind == ArchiveAck::Kind::kRelease && ack->backup_at != 0)
-      record("is complete", run, EventSeverity::kGood, note.covers_from);
+      record("is complete", run, EventSeverity::kGood, note.covers_from, ack->backup_at);
     return;
   }
   if (ack->kind == ArchiveAck::Kind::kClaim) record("has begun", run, EventSeverity::kInfo, 0);

@@ -30,8 +30,9 @@ BackupState ServerInfo::backup_state() const {
 
 TransferFigures ServerInfo::transfers() const {
   TransferFigures figures;
-  figures.backup_at = shard_.state().claims().backup_at();
-  figures.is_followed = shard_.state().claims().is_followed();
+  const ArchiveClaims::Coverage coverage = shard_.state().claims().coverage(clock_.wall_ms());
+  figures.backup_at = coverage.until;
+  figures.is_followed = coverage.is_continuous;
   // A pong can carry the progress only together with the usage.
   const bool reports_progress = process_.usage.usage().has_value();
   if (reports_progress) figures.copy = process_.copy;
@@ -54,8 +55,8 @@ TransferFigures ServerInfo::transfers() const {
 }
 
 ArchiveStatus ServerInfo::archive() const {
-  const ArchiveClaims& claims = shard_.state().claims();
-  return archive_status(claims.backup_at(), claims.is_followed(), clock_.wall_ms());
+  const ArchiveClaims::Coverage coverage = shard_.state().claims().coverage(clock_.wall_ms());
+  return archive_status(coverage.until, coverage.is_continuous, clock_.wall_ms());
 }
 
 ReplicationFigures ServerInfo::replication_info() const {

@@ -136,11 +136,20 @@ class Archiver {
       member.is_cache = !info->is_durable;
       if (member.is_cache && caches_ == nullptr) caches_ = std::make_unique<CacheArchiver>(run_);
       if (member.is_cache) return;
+      if (options_.follows && info->claims.contains(run_.claim.archive)) resume_claim();
       const std::optional<Span> last = last_span(info->shard);
       member.archiver = std::make_unique<ShardArchiver>(run_, shard, *info, last ? &*last : nullptr,
                                                         !first_shards_.contains(shard.id));
       return;
     }
+  }
+
+  // A continuous backup that had stopped is still behind, so its restart must not end the alert.
+  void resume_claim() {
+    const Catalog& catalog = run_.writer.catalog();
+    const std::vector<Period> periods = covered_periods(catalog.spans(run_.writer.cluster()));
+    if (!periods.empty() && run_.claim.backup_at == 0)
+      run_.claim.backup_at = catalog.clock_at_time(run_.writer.cluster(), periods.back().to);
   }
 
   Result<void> archive_users() {
@@ -237,7 +246,8 @@ class Archiver {
     index_failures_ = {};
     published_at_ = tasks_.now();
     newest_restorable_time_ = periods.empty() ? 0 : periods.back().to;
-    if (options_.follows) run_.claim.backup_at = newest_by_clock();
+    // What the archive had before this run says nothing about how far a new continuous backup is behind.
+    if (options_.follows && newest_restorable_time_ >= target_time_) run_.claim.backup_at = newest_by_clock();
     update_note(periods);
     return {};
   }

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/base/checksum.h"
+#include "dataserver/archive/archive_replies.h"
 #include "transfer/archive/catalog.h"
 
 namespace ringhold::transfer {
@@ -42,11 +43,12 @@ Result<ClaimTimes> claims_named(Cluster& cluster, const std::vector<ShardName>& 
   return claims;
 }
 
-Result<void> release(Cluster& cluster, const std::vector<ShardName>& shards, const std::set<Id128>& claims) {
+Result<void> release(Cluster& cluster, const std::vector<ShardName>& shards, const std::string& name,
+                     const std::set<Id128>& claims) {
   std::vector<ArchiveAck> acks;
   acks.reserve(claims.size());
   for (const Id128& claim : claims) acks.push_back({.kind = ArchiveAck::Kind::kRelease, .archive = claim});
-  return send_acks(cluster, shards, acks);
+  return send_acks(cluster, shards, acks, encode_archive_note({name}));
 }
 
 Result<void> release_silent(Cluster& cluster, const std::vector<ShardName>& shards, const std::string& name,
@@ -64,7 +66,7 @@ Result<void> release_silent(Cluster& cluster, const std::vector<ShardName>& shar
     }
     progress.warn(fmt::format("a running backup writes to an archive named {}, and keeps its claim", name));
   }
-  return release(cluster, shards, silent);
+  return release(cluster, shards, name, silent);
 }
 
 }  // namespace
@@ -110,7 +112,7 @@ Result<void> release_claims(Cluster& cluster, ObjectStore& store, Progress& prog
   std::set<Id128> own;
   for (const auto& volume : catalog->volumes)
     own.insert({claim_id(name, volume->archive_id, true), claim_id(name, volume->archive_id, false)});
-  if (Result<void> released = release(cluster, layout->shards, own); !released) return released;
+  if (Result<void> released = release(cluster, layout->shards, name, own); !released) return released;
   if (is_forced) return release_silent(cluster, layout->shards, name, progress);
   if (const Result<ClaimTimes> others = claims_named(cluster, layout->shards, name);
       others && !others->empty())

@@ -1,11 +1,13 @@
 """What status, INFO and metrics say of the newest backup, and of a restore or import that has not ended."""
 
+import os
 import time
 
 from harness import transfer, workspace
 from harness.case import case
 from harness.cluster import Cluster
 from harness.redis_releases import RealRedis
+from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
 from harness.scraping import scrape
 from harness.wait import eventually
@@ -40,7 +42,7 @@ def a_backup_has_an_age(make):
 def a_dead_archiver_is_still_expected_after_a_failover():
     with ReplicatedCluster(3) as cluster:
         archiver = transfer.Transfer(cluster.proxy, "backup", workspace.new_folder("archive"), "--follow").start()
-        archiver.wait_until(lambda: "the continuous backup is running" in cluster.status_text(), "the status shows it")
+        archiver.wait_until(lambda: "the continuous backup is" in cluster.status_text(), "the status shows it")
         archiver.kill()
         killed = time.time()
         assert all(FOLLOWS not in scrape(follower).names() for follower in cluster.followers())
@@ -49,6 +51,18 @@ def a_dead_archiver_is_still_expected_after_a_failover():
             eventually(lambda: scrape(node).value(FOLLOWS) == 1, f"{node.name} knows the archive")
             silence = time.time() - killed
             assert scrape(node).value(AGE) >= silence and info(node)[1] == 1
+
+
+@case(timeout=120)
+def a_continuous_backup_is_not_behind_while_it_makes_its_first_copy():
+    with ReplicatedCluster(1) as cluster, Relay(cluster.proxy, down=500_000) as relay:
+        cluster.proxy.redis().set("large", os.urandom(5_000_000))
+        transfer.done(cluster.proxy, "backup", workspace.new_folder("single"))
+        with transfer.Transfer(relay, "backup", workspace.new_folder("followed"), "--follow") as archiver:
+            archiver.wait_until(relay.is_holding, "the copy is under way")
+            assert not cluster.status()["backup"]["follows"]
+            relay.release()
+            archiver.wait_until(lambda: cluster.status()["backup"]["follows"], "the copy is complete")
 
 
 @case(timeout=120)

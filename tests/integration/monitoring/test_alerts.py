@@ -177,7 +177,7 @@ def words_and_link():
         "exp_annotations": {
             "summary": "Shard a has no leader that a proxy can reach. Commands on its keys fail.",
             "description": alerts()["RingholdShardDown"]["annotations"]["description"],
-            "runbook_url": "https://p:1/docs/errors#replies-the-shard-cannot-be-reached",
+            "runbook_url": "https://p:1/docs/troubleshooting#a-shard-is-down",
         },
     }
     series = {f"ringhold_shard_up{SHARD}": "0x5", 'ringhold_build_info{job="ringhold", instance="p:1", kind="proxy"}': "1x5"}

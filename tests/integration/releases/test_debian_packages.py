@@ -463,7 +463,7 @@ def the_continuous_backup_undoes_a_flushall(system):
     assert system.attempt("systemctl is-enabled ringhold-backup").stdout.strip() == "disabled"
     assert "use sudo" in system.attempt("runuser -u joe ringhold backup /tmp/archive").stderr
     system.shell(documented("Continuous backup"))
-    eventually(lambda: "the continuous backup is running" in system.shell("ringhold status"), "the archive follows", 60, 0.5)
+    eventually(lambda: re.search(r"the continuous backup is [\w ]+ behind$", system.shell("ringhold status"), re.MULTILINE), "the archive follows", 60, 0.5)
     assert "ringhold" in system.shell("cat /proc/$(systemctl show --value --property=MainPID ringhold-backup)/comm")
     system.shell("ringhold FLUSHALL")
     restore = "ringhold restore /var/lib/ringhold-backup --to before-flush --replace"

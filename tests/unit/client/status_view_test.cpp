@@ -233,11 +233,13 @@ TEST_CASE("render_status: the newest backup") {
   };
   CHECK(last_line(R"({"age_ms": null, "follows": false})") ==
         "backup: none yet; `ringhold backup DIR` makes one\n");
-  CHECK(last_line(R"({"age_ms": null, "follows": false})", "null") == "");
-  CHECK(last_line(R"({"age_ms": null, "follows": true})") == "backup: the first one is being made\n");
+  CHECK(last_line(R"({"age_ms": null, "follows": false})", "null") ==
+        "backup: not known while a shard does not answer\n");
+  CHECK(last_line(R"({"age_ms": null, "follows": true})") ==
+        "backup: a continuous backup was started, and cannot restore anything yet\n");
   CHECK(last_line(R"({"age_ms": 18000000, "follows": false})") == "backup: the newest is 5 h old\n");
   CHECK(last_line(R"({"age_ms": 60000, "follows": true})") ==
-        "backup: the continuous backup is running, 60 s behind\n");
+        "backup: the continuous backup is 60 s behind\n");
   CHECK(last_line(R"({"age_ms": 61000, "follows": true})") ==
         "backup: the continuous backup is 61 s behind; see whether `ringhold backup --follow` still runs\n");
 }

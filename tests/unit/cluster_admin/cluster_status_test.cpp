@@ -81,7 +81,7 @@ TEST_CASE("cluster status: the backup is as old as that of the shard that is fur
                    {.name = "added later", .archive = archive_status(0, false, 10'000)},
                    {.name = "clock behind", .archive = archive_status(11'000, false, 10'000)}};
   const auto document = nlohmann::json::parse(cluster_status_json(status));
-  CHECK(document["backup"].dump() == R"({"age_ms":6000,"follows":true})");
+  CHECK(document["backup"].dump() == R"({"age_ms":6000,"follows":true,"until_ms":4000})");
   CHECK(document["shards"][0]["backup_age_ms"] == 1000);
   CHECK(document["shards"][2]["backup_age_ms"].is_null());
   CHECK(document["shards"][3]["backup_age_ms"] == 0);
