@@ -2,13 +2,14 @@
 // names. The second gets the lengths, because the command for the length depends on the type.
 //
 // Only one page's commands are in flight at a time, so the server serves its other clients in between. Asking
-// for a length counts as an access to the key, which misleads LRU eviction. CLIENT NO-TOUCH prevents that in
-// Redis 7.2 and later, but has no effect in Ringhold.
+// for a length counts as an access to the key, which misleads LRU eviction. CLIENT NO-TOUCH prevents that.
 #include "client/modes/bigkeys_mode.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <poll.h>
 
+#include <cstdio>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "client/modes/interrupt.h"
 #include "client/modes/scan_progress.h"
 #include "client/text/key_sizes.h"
+#include "common/base/text.h"
 #include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
@@ -138,6 +140,24 @@ class BigKeys {
   std::uint64_t seen_ = 0;
 };
 
+// Names the other databases that have keys, because the key that fills a shard may be in one of them. It says
+// nothing if the user may not run INFO.
+void mention_other_databases(Connection& connection, std::uint32_t scanned) {
+  const auto info = connection.call(std::vector<std::string>{"INFO", "keyspace"});
+  if (!info || info->is_error()) return;
+  std::vector<std::uint64_t> others;
+  for (const std::string_view line : split_at(info->text, '\n')) {
+    const auto number =
+        line.starts_with("db") ? parse_uint64(line.substr(2, line.find(':') - 2)) : std::nullopt;
+    if (number && *number != scanned) others.push_back(*number);
+  }
+  if (others.empty()) return;
+  std::fflush(stdout);
+  fmt::print(stderr,
+             "ringhold: this is only database {}; there are also keys in database{} {}: repeat with -n {}\n",
+             scanned, others.size() > 1 ? "s" : "", fmt::join(others, ", "), others.front());
+}
+
 }  // namespace
 
 int run_bigkeys(const Session& session, const BigKeysOptions& options) {
@@ -153,6 +173,7 @@ int run_bigkeys(const Session& session, const BigKeysOptions& options) {
             : json              ? render_key_sizes_json(big.sizes(), done.ok())
                                 : render_key_sizes(big.sizes(), session.output.style));
   if (!done) return report(Error{"interrupted: these are not all keys"});
+  mention_other_databases(**connection, session.connection.database);
   return printed ? kExitOk : kExitFailed;
 }
 

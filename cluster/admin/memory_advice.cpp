@@ -11,6 +11,9 @@ namespace ringhold {
 
 namespace {
 
+// A remedy is advised only if it frees at least this part of a shard's memory.
+constexpr double kReliefMin = 0.05;
+
 // Returns the fraction of the shard's memory limit that is taken by data which weights cannot split between
 // shards, such as unsharded databases and large slots. `more` bytes are added to that data first.
 double unsplittable_fraction(const ShardForecast& shard, std::uint64_t more = 0) {
@@ -21,7 +24,6 @@ double unsplittable_fraction(const ShardForecast& shard, std::uint64_t more = 0)
 // Returns the shard that would be least full after receiving the largest slot or unsharded database of
 // `from`. Returns null if moving it to another shard would be no improvement.
 const ShardForecast* better_shard_for(const MemoryForecast& forecast, const ShardForecast& from) {
-  constexpr double kReliefMin = 0.05;
   const ShardForecast* best = nullptr;
   double least = std::min(kNearlyFull, unsplittable_fraction(from) - kReliefMin);
   for (const ShardForecast& shard : forecast.shards) {
@@ -56,8 +58,13 @@ bool is_filled_by_large_units(const ShardForecast& shard) {
   return unsplittable_fraction(shard) > 0.5 && shard.largest.bytes > shard.memory_limit / 100;
 }
 
+// Returns false if the shard would stay nearly full even without all the slots that weights can move.
+bool can_be_relieved_by_weights(const ShardForecast& shard) {
+  return unsplittable_fraction(shard) < kNearlyFull - kReliefMin;
+}
+
 std::string advice_for_shard(const MemoryForecast& forecast, const ShardForecast& shard, bool weights_help) {
-  if (weights_help) return "run `ringhold cluster balance`";
+  if (weights_help && can_be_relieved_by_weights(shard)) return "run `ringhold cluster balance`";
   return is_filled_by_large_units(shard) ? advice_on_largest(forecast, shard)
                                          : "add a shard, or raise --max-memory";
 }
@@ -107,7 +114,7 @@ std::vector<std::string> plan_warnings(const MemoryForecast& forecast) {
       out.push_back(fmt::format("shard {} would be {:.0f}% full: {}{}", shard.name,
                                 100 * shard.bytes / static_cast<double>(shard.memory_limit),
                                 advice_for_shard(forecast, shard, weights_help),
-                                weights_help ? " with this file" : ""));
+                                weights_help && can_be_relieved_by_weights(shard) ? " with this file" : ""));
     if (shard.memory_limit > 0 && shard.quotas > shard.memory_limit)
       out.push_back(fmt::format("the tenants of shard {} have quotas of {}, but it has only {}", shard.name,
                                 format_bytes(shard.quotas), format_bytes(shard.memory_limit)));
