@@ -23,13 +23,16 @@ function showNavigation(front, titles, present) {
   $('contents').querySelector('[aria-current]')?.scrollIntoView({block: 'nearest'});
 }
 
+// The search is stored in the entry of the browser's history, so that Back returns to the results.
 async function showResults(titles) {
   const typed = $('search').value.trim();
+  history.replaceState(typed ? {search: $('search').value} : null, '');
   const items = typed ? await searchManual([...titles.keys()], typed).catch(error => [el('li', {}, error.message)]) : [];
   if (typed !== $('search').value.trim()) return;
   put($('results'), el('h1', {}, items.length ? 'Search' : 'Nothing was found'), el('ul', {}, ...items));
   setAttr($('results'), 'hidden', !typed);
   setAttr($('page'), 'hidden', Boolean(typed));
+  if (typed) scrollTo(0, 0);
 }
 
 function showAnchor() {
@@ -37,6 +40,12 @@ function showAnchor() {
   setAttr($('results'), 'hidden', true);
   setAttr($('page'), 'hidden', false);
   if (location.hash) $(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView();
+}
+
+function showHistoryEntry(titles) {
+  if (!history.state?.search) return showAnchor();
+  $('search').value = history.state.search;
+  showResults(titles);
 }
 
 async function showManual() {
@@ -48,7 +57,8 @@ async function showManual() {
     document.title = ($('page').querySelector('h1')?.textContent ?? name) + ' – Ringhold';
     $('search').addEventListener('input', () => showResults(titles));
     $('results').addEventListener('click', event => { if (event.target.closest('a')?.pathname === location.pathname) setTimeout(showAnchor); });
-    showAnchor();
+    addEventListener('popstate', () => showHistoryEntry(titles));
+    showHistoryEntry(titles);
     // Scroll to the anchor again after the images have loaded, because they shift the text.
     await Promise.allSettled([...$('page').querySelectorAll('img')].map(picture => picture.decode()));
     if (!$('search').value) showAnchor();

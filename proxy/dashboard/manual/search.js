@@ -9,6 +9,14 @@ const RESULTS_SHOWN = 30;
 let sections = null;
 
 const plainText = markdown => markdown.replace(/!?\[([^\]]*)\]\([^)]*\)/g, '$1').replace(/<!--.*?-->|[`*]|\\(?=\|)/g, '');
+const withoutBars = line => line.trimStart().startsWith('|') ? line.trim().replace(/^\||(?<!\\)\|$/g, '').replace(/ *(?<!\\)\| */g, ' – ') : line;
+
+// Returns the beginnings of the words that say something, so that "replacing" also finds "replace".
+function stemsOf(text) {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean), telling = words.filter(word => !/^(a|an|the|how|do|i|my)$/.test(word));
+  return (telling.length ? telling : words).map(word => /^([a-z]{3,}?)(?:([bdgmnpt])\2(?:ing|ed)|ing|ed)$/.exec(word)?.slice(1).join('') ??
+    word.replace(/(?<=[a-z]{4})(ies|es|e|(?<!s)s)$/, ''));
+}
 
 async function sectionsOf(name) {
   const found = [];
@@ -17,7 +25,7 @@ async function sectionsOf(name) {
     const heading = isCode ? null : /^#{1,4} +(.*)/.exec(line);
     if (/^\s*```/.test(line)) isCode = !isCode;
     else if (heading) found.push({name, page: found[0]?.page ?? plainText(heading[1]), heading: plainText(heading[1]), text: ''});
-    else if (found.length && !/^[|\s-]*$/.test(line)) found.at(-1).text += plainText(line) + ' ';
+    else if (found.length && !/^[|:\s-]*$/.test(line)) found.at(-1).text += plainText(isCode ? line : withoutBars(line)) + ' ';
   }
   return found;
 }
@@ -26,8 +34,8 @@ async function sectionsOf(name) {
 // in a heading, and lowest in the text. An exact match of the whole phrase scores extra.
 export async function searchManual(pages, typed) {
   sections ??= Promise.all(pages.map(sectionsOf)).then(all => all.flat(), error => { sections = null; throw error; });
-  const words = typed.toLowerCase().split(/\s+/).filter(Boolean), times = (text, word) => text.toLowerCase().split(word).length - 1;
-  const has = (text, word) => Math.min(1, times(text, word)), phrase = words.join(' '), spaced = text => text.replaceAll('-', ' ');
+  const words = stemsOf(typed), times = (text, word) => text.toLowerCase().split(word).length - 1;
+  const has = (text, word) => Math.min(1, times(text, word)), phrase = typed.toLowerCase(), spaced = text => text.replaceAll('-', ' ');
   const weightOf = section => section.heading === section.page ? 45 : 20;
   const scoreOf = (section, word) => weightOf(section) * has(section.heading, word) + 3 * has(section.page, word) + Math.min(10, times(section.text, word));
   const totalOf = one => sum(one.scores) + 40 * has(spaced(one.heading), spaced(phrase)) + 10 * has(spaced(one.text), spaced(phrase));

@@ -61,6 +61,11 @@ def can_be_read_without_the_internet():
         enter(page, "#search", "undo flush")
         shows(page, "#results", "undo-flush")
         assert page.evaluate("document.querySelectorAll('#results a[href^=\"./backups#\"]').length")
+        assert page.evaluate("scrollY") == 0 and " | " not in page.text("#results")
+        page.evaluate("void setTimeout(() => document.querySelector('#results a').click())")
+        page.wait("location.pathname !== '/docs/operations' && document.querySelector('#page h1')", "the result")
+        page.evaluate("void setTimeout(() => history.back())")
+        page.wait("document.querySelector('#results a')?.checkVisibility()", "the results again")
         assert not page.problems, page.problems
         assert all(address.startswith((root, "data:")) for address in page.requests), page.requests
         assert curl(cluster.proxy, "/docs/nothing").status == 404 and curl(cluster["a"], "/docs/").status == 404
@@ -69,7 +74,9 @@ def can_be_read_without_the_internet():
 @case(slow=True)
 def search_finds_the_right_page_first():
     with Cluster(1) as cluster, Browser(cluster.certs) as page:
-        for typed, wanted in (("point in time", "backups"), ("pub/sub", "queues-and-messages"), ("replace dead replica", "replace-a-server")):
+        searches = {"point in time": "backups", "pub/sub": "queues-and-messages", "replace dead replica": "replace-a-server",
+                    "replacing a dead server": "replace-a-server"}  # fmt: skip
+        for typed, wanted in searches.items():
             page.open(f"https://127.0.0.1:{cluster.proxy.port}/docs/")
             page.wait("document.querySelector('main h1')", "the index")
             enter(page, "#search", typed)
