@@ -9,6 +9,8 @@ const LISTENS = /^([ps]?subscribe|monitor)$/, PROSE = /^(info|lolwut|metrics|eve
 // Later commands depend on these commands, so they are not sent if one of these fails.
 const PREPARES = /^(select|auth|hello|watch|multi)$/, ENDS = /^(exec|discard)$/;
 const ABORTED = 'The transaction is aborted: nothing is sent up to its EXEC or DISCARD.';
+const LOGGED_OUT = 'The login has ended with its connection. Send AUTH again, or RESET to go on as the user of this page.';
+const logsIn = (name, words) => name === 'auth' || name === 'hello' && words.some(word => word.toLowerCase() === 'auth');
 
 export class ConsoleSession {
   // `print(kind, text)` writes to the console. `kind` is 'reply', 'error' or 'note'.
@@ -21,6 +23,8 @@ export class ConsoleSession {
     // After MULTI, this is {db, isAborted}. `db` is the database that will be selected after EXEC.
     this.transaction = null;
     this.watch = 'none';  // 'none', 'active', or 'lost' if the connection has closed since WATCH.
+    this.login = 'none';  // Likewise for AUTH.
+    this.failure = null;  // The first error in the reply to the last command.
     this.state = 'idle';  // 'idle', 'waiting' for a reply, or 'listening'.
     this.hasHeard = false;
   }
@@ -47,6 +51,7 @@ export class ConsoleSession {
 
   // Returns the reason why the console cannot run the command, or null if it can.
   refusalOf(name, words) {
+    if (this.login === 'lost' && name !== 'reset' && !logsIn(name, words)) return LOGGED_OUT;
     if (name === 'client' && words[1]?.toLowerCase() === 'reply') return 'The console needs a reply to each command.';
     if (/^[ps]?unsubscribe$/.test(name)) return 'The console has no subscription now. Stop ends one.';
     return LISTENS.test(name) && this.transaction ? 'The console cannot listen within a transaction.' : null;
@@ -94,7 +99,12 @@ export class ConsoleSession {
       if ((transaction && ENDS.test(name)) || name === 'reset') {
         Object.assign(this, {transaction: null, watch: 'none'});
       }
+      // The login counts as begun until it is refused, because the connection may end before the reply.
+      const {login} = this;
+      if (logsIn(name, words)) this.login = 'active';
       const reply = await this.connection.send(words);
+      if (reply instanceof ReplyError) this.login = login;
+      this.failure = [reply].flat().find(one => one instanceof ReplyError) ?? null;
       isDone = !(reply instanceof ReplyError && name === 'multi');
       this.show(reply, PROSE.test(words.slice(0, 2).join(' ').toLowerCase()));
       await this.follow(name, words, reply, transaction);
@@ -117,7 +127,7 @@ export class ConsoleSession {
     if (name === 'multi') this.transaction = {db: this.db};
     if (name === 'select') (transaction ?? this).db = Number(words[1]);
     if (name === 'exec' && reply !== null && transaction) this.db = transaction.db;
-    if (name === 'reset') this.db = 0;
+    if (name === 'reset') Object.assign(this, {db: 0, login: 'none'});
     if (['auth', 'hello', 'reset'].includes(name) && !this.transaction) await this.askForUser();
   }
 
@@ -140,7 +150,9 @@ export class ConsoleSession {
     if (connection !== this.connection) return;
     const lost = (this.transaction ? ABORTED + ' ' : '') + (this.watch === 'active' ? 'No key is watched any more. ' : '');
     if (this.watch === 'active') this.watch = 'lost';
-    this.print('note', 'The connection is closed. ' + lost + 'The next command opens a new one, in database ' + this.db + ', as the user of this page.');
+    if (this.login === 'active') this.login = 'lost';
+    this.print('note', 'The connection is closed. ' + lost +
+      (this.login === 'lost' ? LOGGED_OUT : 'The next command opens a new one, in database ' + this.db + ', as the user of this page.'));
     if (this.transaction) this.transaction.isAborted = true;
     this.user = '';
     this.setState('idle');

@@ -3,14 +3,14 @@
 import {nameText, toText} from '../lib/bytes.js';
 import {openDialog} from '../lib/dialog.js';
 import {$, el, put, quiet, setAttr, setText} from '../lib/dom.js';
-import {plural, shorten} from '../lib/format.js';
+import {count, plural, shorten} from '../lib/format.js';
 import {call} from '../net/databases.js';
 import {commandOf, readCommandTable, warningOf} from './commands.js';
 import {rememberLine, setLine, showCommandIndex, showTyping} from './prompt.js';
 import {ConsoleSession} from './session.js';
 import {splitCommands} from './words.js';
 
-const BLOCKS_KEPT = 500, TEXT_KEPT = 2 << 20, PRINT_MS = 50;
+const BLOCKS_KEPT = 500, TEXT_KEPT = 2 << 20, PRINT_MS = 50, FAILURES_SHOWN = 10;
 const HAS_PASSWORD = /^(auth|hello .* auth|acl setuser|config set .*(pass|auth)\S*) /i;
 const output = {unprinted: [], skipped: 0, timer: 0};
 let isSending = false;
@@ -31,7 +31,7 @@ function flushOutput() {
   output.skipped = output.timer = 0;
 }
 
-const promptText = () => session.user + '[' + session.db + ']' + (session.transaction ? '(TX)' : '') + '>';
+const promptText = () => (session.login === 'lost' ? '(logged out)' : session.user) + '[' + session.db + ']' + (session.transaction ? '(TX)' : '') + '>';
 function showSession() {
   setText($('prompt'), promptText());
   setAttr($('console-busy'), 'hidden', session.state === 'idle');
@@ -39,10 +39,13 @@ function showSession() {
 }
 const session = new ConsoleSession(printBlock, showSession);
 
-async function runCommand({line, words}) {
-  const secret = HAS_PASSWORD.exec(words.join(' ')), warning = warningOf(words), name = commandOf(words)?.name ?? toText(words[0]).toUpperCase();
-  const shown = secret ? name + ' (hidden)' : shorten(line, 2000);
-  if (!secret) rememberLine(line);
+const isSecret = words => HAS_PASSWORD.test(words.join(' '));
+const nameOf = words => commandOf(words)?.name ?? toText(words[0]).toUpperCase();
+const shownText = ({line, words}, most) => isSecret(words) ? nameOf(words) + ' (hidden)' : shorten(line, most);
+
+async function runCommand(command) {
+  const {line, words} = command, warning = warningOf(words), name = nameOf(words), shown = shownText(command, 2000);
+  if (!isSecret(words)) rememberLine(line);
   if (words.length === 1 && words[0].toLowerCase() === 'clear') {
     put($('output'));
     return true;
@@ -56,6 +59,23 @@ async function runCommand({line, words}) {
   return false;
 }
 
+// The errors are repeated at the end, because those of a long paste have left the output by then.
+async function runCommands(commands) {
+  const failures = [];
+  for (const [i, command] of commands.entries()) {
+    session.failure = null;
+    const goesOn = await runCommand(command);
+    if (session.failure) failures.push('command ' + (i + 1) + ', ' + shownText(command, 80) + ': ' + session.failure.message);
+    if (goesOn) continue;
+    if (i + 1 < commands.length) printBlock('note', 'The commands after it were not sent.');
+    for (const {words} of commands.slice(i + 1)) await session.skip(words[0].toLowerCase());
+    break;
+  }
+  if (commands.length === 1 || !failures.length) return;
+  printBlock('error', [count(failures.length) + ' of ' + plural(commands.length, 'command') + ' failed:', ...failures.slice(0, FAILURES_SHOWN),
+    ...failures.length > FAILURES_SHOWN ? ['…'] : []].join('\n'));
+}
+
 async function submitLine() {
   if (isSending || session.state !== 'idle') return;
   isSending = true;
@@ -63,12 +83,7 @@ async function submitLine() {
     const commands = splitCommands($('command').value);
     setLine('');
     await readCommandTable().catch(() => {});
-    for (const [i, command] of commands.entries()) {
-      if (await runCommand(command)) continue;
-      if (i + 1 < commands.length) printBlock('note', 'The commands after it were not sent.');
-      for (const {words} of commands.slice(i + 1)) await session.skip(words[0].toLowerCase());
-      break;
-    }
+    await runCommands(commands);
   } catch (error) {
     printBlock('error', error.message);
     await session.skip('');

@@ -81,7 +81,10 @@ def is_a_connection_like_any_other():
         send(page, "AUTH watcher secret\nMONITOR", "watcher[3]> MONITOR\nOK")
         page.wait(lambda: zero.get("watched") or '"watched"' in page.text("#output"), "another client's command")
         click(page, "Stop", "#console")
+        send(page, "SET as-another-user 1", "The login has ended", "(logged out)[3]>")
+        send(page, "RESET\nSELECT 3\nEXISTS as-another-user", "default[3]> EXISTS", "(integer) 0")
         send(page, "CLIENT REPLY OFF", "Nothing was sent")
+        send(page, "PING\nLPOP n\n" + "PING\n" * 300, "1 of 302 commands failed", "command 2, LPOP n: WRONGTYPE")
 
         for line in ("flushdb\nSET after 1", "ACL DELUSER x", "KEYS *"):
             send(page, line)
