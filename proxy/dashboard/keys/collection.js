@@ -4,24 +4,36 @@ import {patternOf} from '../lib/bytes.js';
 import {openDialog, textInput} from '../lib/dialog.js';
 import {action, el, emptyState, put, quiet} from '../lib/dom.js';
 import {count} from '../lib/format.js';
+import {indexSteps, showPager} from '../lib/pager.js';
 import {newTable} from '../lib/table.js';
 import {KEY_TYPES, itemsAtOnce, lengthText, nameNode} from './facts.js';
 import {askForNewItem, fieldEditor, keyLine} from './forms.js';
 import {ITEM_TYPES} from './items.js';
-import {indexSteps, showPager} from './string.js';
 import {EDITED_BYTES_MAX, choiceButtons, valuePreview} from './value.js';
 
 const PAGE_ITEMS = 50, PARTS_SHOWN = 50;
 
+// Returns elements that show the parts of an item, which are many if it is a stream's entry.
+function pagedParts(parts) {
+  const list = el('div', {class: 'parts'}), pager = el('div', {class: 'row spread pager'});
+  const show = at => {
+    const some = parts.slice(at, at + PARTS_SHOWN);
+    put(list, ...some.flatMap(([label, value]) => [el('h3', {}, label), ...valuePreview(value)]));
+    showPager(pager, parts.length > PARTS_SHOWN ? 'Fields ' + count(at + 1) + ' to ' + count(at + some.length) + ' of ' + count(parts.length) : '',
+      indexSteps(at, PARTS_SHOWN, parts.length, show));
+  };
+  show(0);
+  return [pager, list];
+}
+
 function askAboutItem({db, key, facts}, kind, item) {
   const unit = KEY_TYPES[facts.type].units[0], parts = kind.parts(item), edited = parts.find(([label]) => label === kind.edited)?.[1];
   const isEditable = typeof edited === 'string' && edited.length <= EDITED_BYTES_MAX;
-  const shown = parts.slice(0, PARTS_SHOWN).flatMap(([label, value]) => [el('h3', {}, label), ...valuePreview(value)]);
   const others = parts.filter(([label]) => label !== kind.edited).map(([label, value]) => el('p', {}, quiet(label, ' '), nameNode(value)));
   const cells = kind.cells(item).map(cell => el('span', {}, cell));
   return {
     isEditable,
-    view: () => openDialog({title: 'The ' + unit, isBroad: true, body: [...shown, parts.length > PARTS_SHOWN ? quiet('and more') : null]}),
+    view: () => openDialog({title: 'The ' + unit, isBroad: true, body: pagedParts(parts)}),
     edit: () => {
       const editor = fieldEditor(kind.edited, edited);
       return openDialog({title: 'Edit the ' + unit, isBroad: kind.edited !== 'Score', confirm: 'Save', body: [keyLine(db, key), ...others, editor.node],
@@ -29,7 +41,7 @@ function askAboutItem({db, key, facts}, kind, item) {
     },
     remove: () => openDialog({title: 'Delete this ' + unit + '?', confirm: 'Delete', isDangerous: true, submit: () => kind.remove(db, key, item),
       body: [keyLine(db, key), el('p', {class: 'fields'}, ...cells),
-        facts.length === 1 && facts.type !== 'stream' ? el('p', {}, 'It is the last one, so the key goes with it.') : null]}),
+        facts.type !== 'stream' ? el('p', {}, 'If it is the last one, the key goes with it.') : null]}),
   };
 }
 
@@ -37,8 +49,8 @@ function itemButtons(opened, kind, item) {
   const dialogs = () => askAboutItem(opened, kind, item);
   const edit = () => { const one = dialogs(); return one.isEditable ? one.edit() : Promise.reject(new Error('This is too long to be edited here.')); };
   return el('span', {class: 'item-actions'}, action('View', () => dialogs().view(), {class: 'plain'}),
-    kind.edited ? action('Edit', () => opened.change(edit), {class: 'plain'}) : null,
-    action('Delete', () => opened.change(() => dialogs().remove()), {class: 'plain danger'}));
+    kind.edited && opened.rights.mayEdit ? action('Edit', () => opened.change(edit), {class: 'plain'}) : null,
+    opened.rights.mayWrite ? action('Delete', () => opened.change(() => dialogs().remove()), {class: 'plain danger'}) : null);
 }
 
 // Returns a form with one field, which is submitted with Enter.
@@ -79,6 +91,6 @@ export function collectionView(opened) {
     kind.orders ? choiceButtons('Order', kind.orders, kind.orders[0], name => restart({isReversed: name === kind.orders[1]})) : null,
     kind.hasFilter ? quickForm({type: 'search', placeholder: 'Filter ' + units[1]}, text => restart({pattern: text && patternOf(text)})) : null,
     kind.hasIndexes ? quickForm({placeholder: 'Go to ' + kind.heads[0].toLowerCase(), size: 11}, jump) : null),
-  action('Add ' + units[0], () => opened.change(() => askForNewItem(db, key, type))));
+  opened.rights.mayWrite ? action('Add ' + units[0], () => opened.change(() => askForNewItem(db, key, type))) : null);
   return {load, node: el('div', {}, tools, content, pager)};
 }

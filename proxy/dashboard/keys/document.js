@@ -84,6 +84,7 @@ export function documentView(opened) {
     return askForDocument(db, key, old, fromText(indentedJson(toText(old)) ?? toText(old)));
   };
   const download = hasAddress ? el('a', {href: address, download: (key.replace(/[^\w.-]/g, '_').slice(0, 100) || 'value') + '.json', class: 'small'}, 'Download') : null;
-  const tools = el('div', {class: 'row spread tools'}, formats, el('span', {class: 'row'}, download, action('Edit', () => opened.change(edit))));
+  const tools = el('div', {class: 'row spread tools'}, formats, el('span', {class: 'row'}, download,
+    opened.rights.mayEdit ? action('Edit', () => opened.change(edit)) : null));
   return {load, node: el('div', {}, tools, content)};
 }

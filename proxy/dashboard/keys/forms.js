@@ -3,15 +3,30 @@
 
 import {fromText, nameText, unescapeBytes} from '../lib/bytes.js';
 import {openDialog, selectOf, textInput, withLabel} from '../lib/dialog.js';
-import {el, notice, put, quiet} from '../lib/dom.js';
+import {el, notice, put, quiet, setText} from '../lib/dom.js';
 import {call, ifAllowed} from '../net/databases.js';
-import {KEY_TYPES, lengthText, nameNode} from './facts.js';
+import {KEY_TYPES, lengthText, nameNode, readFactsAndLength} from './facts.js';
 import {valueEditor} from './value.js';
 import {ADDITIONS, addItem, createKey, hasPresentDigest, hasValue, isAnyString, replaceString, setDeadline, setDocument} from './writes.js';
 
+// In a name, Enter moves on as it does in a form, and a pasted line break makes the field taller.
+function nameEditor(label, data) {
+  const editor = valueEditor(label, data, 1), area = editor.node.querySelector('textarea');
+  area.addEventListener('input', () => { area.rows = Math.min(8, area.value.split('\n').length); });
+  area.addEventListener('keydown', event => {
+    if (event.key !== 'Enter' || event.isComposing) return;
+    const areas = [...area.form.querySelectorAll('textarea')], next = areas[areas.indexOf(area) + 1];
+    event.preventDefault();
+    if (next) next.focus();
+    else area.form.requestSubmit();
+  });
+  return editor;
+}
+
 // Returns {node, read}.
 export function fieldEditor(label, data = '') {
-  if (label !== 'Score') return valueEditor(label, data, label === 'Field' ? 1 : 8);
+  if (label === 'Field' || label === 'Member') return nameEditor(label, data);
+  if (label !== 'Score') return valueEditor(label, data);
   const input = textInput({value: data, required: true, inputmode: 'decimal'});
   return {node: withLabel(label, input), read: () => fromText(input.value.trim())};
 }
@@ -79,10 +94,29 @@ export async function askForDeadline(db, key) {
     body: [keyLine(db, key), el('div', {class: 'row'}, 'Expires in', amount, unit), el('p', {class: 'quiet'}, 'Leave it empty to keep the key for ever.')]});
 }
 
-// Prefers UNLINK, which frees a large value in the background. It falls back to DEL for users who may not run
-// UNLINK.
-export function askToDelete(db, key, {type, length}) {
-  const what = KEY_TYPES[type] && length !== null ? 'It is a ' + KEY_TYPES[type].label.toLowerCase() + ' of ' + lengthText(type, length) + '. ' : '';
-  return openDialog({title: 'Delete this key?', body: [keyLine(db, key), el('p', {}, what + 'This cannot be undone.')], confirm: 'Delete', isDangerous: true,
-    submit: async () => { await ifAllowed(call(db, 'UNLINK', key)) ?? await call(db, 'DEL', key); }});
+function descriptionOf({type, length}) {
+  return 'It is a ' + (KEY_TYPES[type]?.label.toLowerCase() ?? type) + (length === null ? '' : ' of ' + lengthText(type, length));
+}
+
+// Asks again if the key is no longer as the question describes it. A busy queue never is, so after that the
+// question says that the length changes, and only the type is compared. UNLINK frees a large value in the
+// background, and DEL is for users who may not run it.
+export async function askToDelete(db, key) {
+  let shown = await readFactsAndLength(db, key), isChanging = false;
+  if (shown.type === 'none') return false;
+  const question = () => descriptionOf(shown) + (isChanging ? ', and another client is changing it' : '') + '. This cannot be undone.';
+  const text = el('p', {}, question());
+  const submit = async () => {
+    const before = shown;
+    shown = await readFactsAndLength(db, key);
+    if (shown.type === 'none') throw new Error('The key is no longer there.');
+    if (shown.type === before.type && (isChanging || shown.length === before.length)) {
+      await ifAllowed(call(db, 'UNLINK', key)) ?? await call(db, 'DEL', key);
+      return;
+    }
+    isChanging = shown.type === before.type;
+    setText(text, question());
+    throw new Error('The key has changed since the question. Nothing was deleted; confirm again to delete it as it is now.');
+  };
+  return openDialog({title: 'Delete this key?', body: [keyLine(db, key), text], confirm: 'Delete', isDangerous: true, submit});
 }

@@ -2,12 +2,12 @@
 
 import {el, quiet, update} from '../lib/dom.js';
 import {count, span} from '../lib/format.js';
+import {showPager} from '../lib/pager.js';
 import {addressOf, presentRoute} from '../lib/router.js';
 import {fillTable} from '../lib/table.js';
 import {call} from '../net/databases.js';
 import {pairsToConsumers} from '../queues/watch.js';
 import {nameNode} from './facts.js';
-import {showPager} from './string.js';
 
 const PENDING_SHOWN = 10, CONSUMERS_SHOWN = 20;
 

@@ -9,7 +9,7 @@ import {call, ifAllowed} from '../net/databases.js';
 import {Cut, pairsOf} from '../net/resp.js';
 import {nameNode} from './facts.js';
 import {scoreText} from './value.js';
-import {removalBy, removeListItem, setHashField, setListItem, setScore} from './writes.js';
+import {removalBy, removeHashField, removeListItem, setHashField, setListItem, setScore} from './writes.js';
 
 const SCAN_CALLS_MAX = 200, FIELDS_IN_A_LINE = 8;
 
@@ -58,7 +58,7 @@ export const ITEM_TYPES = {
     read: async ({db, key, size}, at) => ({items: (await call(db, 'LRANGE', key, at, at + size - 1)).map((value, i) => ({index: at + i, value}))}),
   },
   hash: {
-    heads: ['Field', '<<Value'], hasFilter: true, edited: 'Value', set: setHashField, remove: removalBy('HDEL'), read: readHash,
+    heads: ['Field', '<<Value'], hasFilter: true, edited: 'Value', set: setHashField, remove: removeHashField, read: readHash,
     cells: item => [nameNode(item.name, 80), el('span', {}, nameNode(item.value, 200),
       item.ttl > 0 ? el('small', {class: 'quiet'}, 'expires in ' + span(item.ttl)) : null)],
     parts: item => [['Field', item.name], ['Value', item.value]],

@@ -5,12 +5,12 @@ import {shardOf} from '../cluster/slots.js';
 import {page} from '../cluster/state.js';
 import {$, el, emptyState, notice, quiet, setAttr, setText, update} from '../lib/dom.js';
 import {NONE, bytes, count, percent, plural} from '../lib/format.js';
+import {indexSteps, showPager} from '../lib/pager.js';
 import {addressOf} from '../lib/router.js';
 import {fillTable} from '../lib/table.js';
 import {call, reach} from '../net/databases.js';
 import {nameNode, readFacts, ttlText, typeBadge} from './facts.js';
 import {FIRST_MATCHES} from './listing.js';
-import {indexSteps, showPager} from './string.js';
 
 const PAGE_ROWS = 50, PAINT_MS = 400;
 /** @type {any} */

@@ -14,6 +14,7 @@ import {KEY_TYPES, lengthText, nameNode, readFactsAndLength, ttlText, typeBadge}
 import {askForDeadline, askToDelete} from './forms.js';
 import {groupsView} from './groups.js';
 import {ITEM_TYPES} from './items.js';
+import {readRights} from './rights.js';
 import {stringView} from './string.js';
 
 const FACTS_MS = 2000;
@@ -25,11 +26,12 @@ export class OpenKey {
     this.key = key;
     this.onFacts = onFacts;
     this.facts = this.view = this.groups = null;
-    this.wasDeleted = false;
+    this.rights = {mayEdit: false, mayExpire: false, mayWrite: false};
+    this.wasDeleted = this.isClosed = false;
     this.parts = {badge: el('span'), facts: el('dl', {class: 'key-facts'}), failure: el('div'), trouble: el('div'), diagnosis: el('div', {id: 'diagnosis'}),
       body: el('div')};
-    this.changes = [action('Time to live', () => this.change(() => askForDeadline(db, key)), {disabled: true}),
-      action('Delete', () => this.change(async () => this.wasDeleted = await askToDelete(db, key, this.facts)), {class: 'danger', disabled: true})];
+    this.changes = [action('Time to live', () => this.change(() => askForDeadline(db, key)), {hidden: true}),
+      action('Delete', () => this.change(async () => this.wasDeleted = await askToDelete(db, key)), {class: 'danger', hidden: true})];
     this.title = el('h2', {tabindex: '-1'}, nameNode(key, 1000));
     this.node = el('div', {}, el('div', {class: 'head'}, this.parts.badge, this.title,
       el('span', {class: 'end'}, action('Refresh', () => this.refresh()), ...this.changes)),
@@ -39,7 +41,10 @@ export class OpenKey {
     this.poller.start();
   }
 
-  close() { this.poller.stop(); }
+  close() {
+    this.isClosed = true;
+    this.poller.stop();
+  }
 
   refresh() {
     this.mustLoad = true;
@@ -57,20 +62,23 @@ export class OpenKey {
     }
   }
 
-  // `dialog` resolves to true if it has changed the key.
+  // `dialog` resolves to true if it has changed the key. The key is read again even if it has not, because the
+  // dialog may have met another client's change.
   async change(dialog) {
-    if (!await this.attempt(dialog)) return;
+    const isChanged = await this.attempt(dialog);
+    if (isChanged === undefined || this.isClosed) return;
     await this.refresh();
-    announce(this.wasDeleted ? 'Deleted' : 'Saved');
+    if (isChanged) announce(this.wasDeleted ? 'Deleted' : 'Saved');
     if (document.activeElement === document.body) this.title.focus({preventScroll: true});
   }
 
   async follow(isCurrent) {
     try {
       const facts = await readFactsAndLength(this.db, this.key);
+      const before = this.facts?.type, isNew = facts.type !== before && facts.type !== 'none';
+      const rights = isNew ? await readRights(this.db, this.key, facts.type) : this.rights;
       if (!isCurrent()) return;
-      const before = this.facts?.type;
-      this.facts = facts;
+      Object.assign(this, {facts, rights});
       this.showFacts();
       this.onFacts(facts);
       if (facts.type !== before) this.showType(before);
@@ -87,7 +95,7 @@ export class OpenKey {
 
   showFacts() {
     const {type, ttl, bytes: size, length} = this.facts, isThere = type !== 'none', shard = shardOf(this.db, this.key);
-    for (const button of this.changes) button.disabled = !isThere;
+    [this.rights.mayExpire, this.rights.mayWrite].forEach((isAllowed, i) => Object.assign(this.changes[i], {hidden: !isAllowed, disabled: !isThere}));
     update(this.parts.badge, isThere ? typeBadge(type) : null);
     const facts = !isThere ? [] : [length !== null && ['Length', lengthText(type, length)], ['Memory', bytes(size)], ['Time to live', ttlText(ttl)],
       ['Database', String(this.db)],

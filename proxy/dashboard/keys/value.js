@@ -4,10 +4,12 @@
 import {escapeBytes, fromHex, fromText, isText, toHex, toText, unescapeBytes} from '../lib/bytes.js';
 import {selectOf} from '../lib/dialog.js';
 import {action, el, put, quiet, setAttr, setText} from '../lib/dom.js';
-import {bytes} from '../lib/format.js';
+import {bytes, whole} from '../lib/format.js';
+import {indexSteps, showPager} from '../lib/pager.js';
 import {Cut} from '../net/resp.js';
 
-export const SHOWN_BYTES = 65536, EDITED_BYTES_MAX = 1 << 20;
+export const EDITED_BYTES_MAX = 1 << 20;
+const PART_BYTES = 32768, CHARACTER_BYTES_MAX = 4;
 
 // Shortens a score, which the server prints with 17 digits.
 export const scoreText = score => Number.isFinite(Number(score)) ? String(Number(score)) : score;
@@ -47,20 +49,36 @@ export function choiceButtons(label, choices, chosen, choose) {
   return group;
 }
 
-// Returns {formats, text}. If `data` is part of a longer value, `part` is {offset, format}, and stores the
-// format that the user chooses.
-export function valueViewer(data, part = null) {
-  // A part may begin and end within a character.
-  const isReadable = isText(part ? data.replace(/^[\x80-\xbf]{1,3}|[\xc2-\xf4][\x80-\xbf]{0,3}$/g, '') : data);
-  const json = isReadable && !part?.isPartial ? indentedJson(toText(data)) : null, text = el('pre', {class: 'value', tabindex: '0'});
-  const formats = {...(json && {JSON: () => json}), Text: () => isReadable ? toText(data) : escapeBytes(data), Hex: () => hexDump(data, part?.offset ?? 0)};
+// Returns {formats, text}. `part` is {offset, isPartial, format}, and stores the format that the user chooses.
+// `following` is the bytes after `data`. A character that lies across two parts belongs to the first one.
+function valueViewer(data, part, following) {
+  const rest = /^[\x80-\xbf]{0,3}/, characters = (part.offset ? data.replace(rest, '') : data) + rest.exec(following)[0], isReadable = isText(characters);
+  const json = isReadable && !part.isPartial ? indentedJson(toText(data)) : null, text = el('pre', {class: 'value', tabindex: '0'});
+  const formats = {...(json && {JSON: () => json}), Text: () => isReadable ? toText(characters) : escapeBytes(characters),
+    Hex: () => hexDump(data, part.offset)};
   const show = name => {
     text.dataset.format = name;
     put(text, data === '' ? el('em', {class: 'quiet'}, '(empty)') : formats[name]());
   };
-  const first = formats[part?.format] ? part.format : json ? 'JSON' : isReadable ? 'Text' : 'Hex';
+  const first = formats[part.format] ? part.format : json ? 'JSON' : isReadable ? 'Text' : 'Hex';
   show(first);
-  return {text, formats: choiceButtons('Format', Object.keys(formats), first, name => { show(name); if (part) part.format = name; })};
+  return {text, formats: choiceButtons('Format', Object.keys(formats), first, name => { show(name); part.format = name; })};
+}
+
+// Shows a value one part at a time. `read(from, size)` resolves to bytes of the value, and `attempt(task)` runs
+// the turning of a page. Returns three elements, and `show(length)`, which reads the present part again.
+export function pagedValue(read, attempt) {
+  const formats = el('span'), content = el('div'), pager = el('div', {class: 'row spread pager'}), part = {offset: 0, isPartial: false};
+  const show = async (length, offset = part.offset) => {
+    const size = length <= 4 * PART_BYTES ? 4 * PART_BYTES : PART_BYTES, from = offset < length && size < length ? offset : 0;
+    const all = await read(from, size + CHARACTER_BYTES_MAX - 1), data = all.slice(0, size);
+    const viewer = valueViewer(data, Object.assign(part, {offset: from, isPartial: size < length}), all.slice(size));
+    put(formats, viewer.formats);
+    put(content, viewer.text);
+    showPager(pager, part.isPartial ? 'Bytes ' + whole.format(from) + ' to ' + whole.format(from + data.length - 1) + ' of ' + whole.format(length) : '',
+      indexSteps(from, size, length, at => attempt(() => show(length, at))));
+  };
+  return {formats, content, pager, show};
 }
 
 // A text area turns CR LF into LF, so only text without CR can be edited unescaped.
@@ -95,9 +113,11 @@ export function valueEditor(label, data = '', rows = 8) {
   return {read, node: el('div', {class: 'editor'}, el('div', {class: 'row spread'}, label, why, choice), area)};
 }
 
-// Returns elements that show the beginning of a value in a dialog.
+// Returns elements that show a value in a dialog.
 export function valuePreview(value) {
-  const data = (value instanceof Cut ? value.start : value).slice(0, SHOWN_BYTES), isPartial = data.length < value.length;
-  const {formats, text} = valueViewer(data, isPartial ? {offset: 0, isPartial} : null);
-  return [el('div', {class: 'row spread'}, quiet((isPartial ? 'The first ' + bytes(data.length) + ' of ' : '') + bytes(value.length)), formats), text];
+  const data = value instanceof Cut ? value.start : value;
+  const {formats, content, pager, show} = pagedValue((from, size) => data.slice(from, from + size), task => task());
+  const size = bytes(value.length) + (value instanceof Cut ? '. This page shows the first ' + bytes(data.length) + ', and the client ringhold shows all.' : '');
+  show(data.length);
+  return [el('div', {class: 'row spread'}, quiet(size), formats), content, pager];
 }

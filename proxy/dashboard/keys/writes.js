@@ -2,7 +2,7 @@
 // never overwrites a key of another type.
 
 import {call, connectTo} from '../net/databases.js';
-import {ReplyError} from '../net/resp.js';
+import {Cut, ReplyError} from '../net/resp.js';
 import {EDITED_BYTES_MAX, scoreText} from './value.js';
 
 const GONE = 'It is no longer there. Nothing was changed.';
@@ -19,10 +19,10 @@ export const replaceString = async (db, key, value, condition) => await call(db,
 
 // Runs `commands` in a transaction, unless `check` throws. It retries if the key changes after the check.
 // Resolves to the commands' replies.
-async function changeChecked(db, key, check, commands) {
+async function changeChecked(db, key, check, commands, tries = 10) {
   const connection = await connectTo(db);
   try {
-    for (let tries = 0; tries < 10; ++tries) {
+    for (; tries > 0; --tries) {
       await connection.call('WATCH', key);
       await check(connection);
       await connection.call('MULTI');
@@ -31,10 +31,26 @@ async function changeChecked(db, key, check, commands) {
       if (failure) throw failure;
       if (replies) return replies;
     }
-    throw new Error('The key changes too fast. Nothing was changed.');
+    throw Object.assign(new Error('The key changes too fast. Nothing was changed.'), {isBusy: true});
   } finally {
     connection.close();
   }
+}
+
+// Changes one field or member, and resolves to the reply. WATCH covers the whole key, so it fails while other
+// items change, and the user may not have the right to it. The check is then made just before the command, and
+// once more together with it, so that a change in between is at least reported.
+async function changeItem(db, key, check, command) {
+  try {
+    return (await changeChecked(db, key, check, [command], 2))[0];
+  } catch (error) {
+    if (!error.isBusy && !error.isRefusal) throw error;
+  }
+  const shared = {call: (...words) => call(db, ...words)};
+  await check(shared);
+  const [isUnchanged, reply] = await Promise.all([check(shared).then(() => true, () => false), call(db, ...command)]);
+  expect(isUnchanged, 'Another client changed it at the same moment, and your change may have replaced that one.');
+  return reply;
 }
 
 // Checks that the item is still at its index, because the indexes in a queue shift constantly.
@@ -53,15 +69,24 @@ export function removeListItem(db, key, item) {
 
 function expectUnchanged(present, seen) {
   expect(present !== null, GONE);
-  expect(present === seen, 'It has changed since you opened the key. Nothing was saved.');
+  expect(present === seen, 'It has changed since you opened the key. Nothing was changed; cancel to see it as it is now.');
 }
-export function setHashField(db, key, {name, value: old}, value) {
-  const check = async connection => expectUnchanged(await connection.call('HGET', key, name), old);
-  return changeChecked(db, key, check, [['HSETEX', key, 'FXX', 'KEEPTTL', 'FIELDS', 1, name, value]]).then(([isSet]) => expect(isSet, GONE));
+// A value that is too long to be read whole cannot be compared.
+const fieldCheck = (key, {name, value}) => async connection => value instanceof Cut || expectUnchanged(await connection.call('HGET', key, name), value);
+// HSET would remove the field's expiry time, so it is only for a user who may not run HSETEX.
+export async function setHashField(db, key, item, value) {
+  const change = (...words) => changeItem(db, key, fieldCheck(key, item), [...words, item.name, value]);
+  try {
+    expect(await change('HSETEX', key, 'FXX', 'KEEPTTL', 'FIELDS', 1), GONE);
+  } catch (error) {
+    if (!error.isRefusal || item.ttl > 0) throw error;
+    await change('HSET', key);
+  }
 }
+export const removeHashField = async (db, key, item) => expect(await changeItem(db, key, fieldCheck(key, item), ['HDEL', key, item.name]), GONE);
 export function setScore(db, key, {name, score: old}, score) {
   const check = async connection => expectUnchanged(await connection.call('ZSCORE', key, name).then(text => text && scoreText(text)), old);
-  return changeChecked(db, key, check, [['ZADD', key, 'XX', score, name]]);
+  return changeItem(db, key, check, ['ZADD', key, 'XX', score, name]);
 }
 export function setDocument(db, key, old, text) {
   const check = async connection => expectUnchanged(await connection.call('JSON.GET', key), old);
@@ -70,8 +95,7 @@ export function setDocument(db, key, old, text) {
 export const removalBy = command => async (db, key, {name}) => expect(await call(db, command, key, name), GONE);
 
 // For each type: the fields of a new item, the command that adds the item or creates the key, and the message
-// if the command adds nothing. `toExisting` is a variant that never creates the key. Queues need it, because
-// a busy queue would always fail the WATCH that the other types use.
+// if the command adds nothing. `toExisting` is a variant that never creates the key. It needs no WATCH.
 export const ADDITIONS = {
   string: {fields: ['Value'], command: (key, value) => ['SET', key, value, 'NX'], refusal: 'This key exists already.'},
   list: {fields: ['Item'], command: (key, item) => ['RPUSH', key, item], toExisting: (key, item) => ['RPUSHX', key, item]},
@@ -92,7 +116,7 @@ export async function createKey(db, key, type, values) {
 export async function addItem(db, key, type, values) {
   const {command, toExisting, refusal} = ADDITIONS[type], check = async connection => expect(await connection.call('EXISTS', key), GONE);
   if (toExisting) expect(await call(db, ...toExisting(key, ...values)), GONE);
-  else expect((await changeChecked(db, key, check, [command(key, ...values)]))[0], refusal);
+  else expect(await changeItem(db, key, check, command(key, ...values)), refusal);
 }
 
 // If `ms` is null, the expiry time is removed.

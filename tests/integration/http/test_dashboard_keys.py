@@ -235,6 +235,7 @@ def each_type_has_its_pages_and_edits():
             click(page, "Edit", ".items")
             change()
             refused(page, "Save", "has changed since")
+            shows(page, ".items", "newer" if key == "h" else "500")
         assert (client.hget("h", "f"), client.zscore("z", "m")) == (b"newer", 500)
         click(page, "Time to live", "#key")
         client.expire("z", 5000)
@@ -261,6 +262,59 @@ def each_type_has_its_pages_and_edits():
           for (let at = 0; at < array.length; at += size) reader.feed(array.subarray(at, at + size));
           return [String(all[0][0]), all[0][1].start, all[0][1].length, all[0][2].length, all[0][2].omitted, all[0].omitted, all[1]]; }}"""
         assert page.evaluate(f"[1, 2, 5, 99].map({read})") == [["9223372036854775807", "ab\r\n", 6, 1, 1, 1, ""]] * 4
+        check_clean(page, url_of(cluster.proxy.port))
+
+
+# Changes another field after each WATCH, as a busy hash does.
+BUSY_HASH = """Promise.all(['connection', 'databases'].map(name => import(`./dashboard/net/${name}.js`))).then(([{Connection: {prototype}}, {call}]) => {
+  const {send} = prototype;
+  prototype.send = async function(words) {
+    const reply = await send.call(this, words);
+    if (words[0] === 'WATCH') await call(0, 'HINCRBY', 'hash', 'visits', 1);
+    return reply;
+  };
+})"""
+
+
+@case(timeout=120)
+def long_and_busy_values_are_whole():
+    with Cluster(1) as cluster, dashboard(cluster) as page:
+        client = cluster.proxy.redis()
+        client.set("euros", "€" * 50_000)
+        open_key(page, "euros", "Bytes 0 to 32,767")
+        assert page.text("pre.value") == "€" * 10_923
+        click(page, "Next", "#key")
+        shows(page, "#key", "Bytes 32,768 to")
+        assert page.text("pre.value") == "€" * 10_923
+        click(page, "Delete", "#key")
+        shows(page, "dialog", "a string of 150,000 bytes")
+        client.pipeline().delete("euros").rpush("euros", "a", "b").execute()
+        click(page, "Delete", "dialog")
+        shows(page, "dialog", "a list of 2 items", "Nothing was deleted")
+        assert client.exists("euros")
+        confirm_again(page, "Delete")
+        assert not client.exists("euros")
+
+        client.xadd("wide", {f"f{number}": number for number in range(60)} | {"long": "x" * 200_000 + "the end"})
+        open_key(page, "wide", "1 entry")
+        click(page, "View", ".items")
+        click(page, "Next", "dialog")
+        click(page, "Last", "dialog .parts")
+        shows(page, "dialog", "Fields 51 to 61 of 61", "the end")
+        page.key("Escape")
+
+        client.hset("hash", "name", "old")
+        open_key(page, "hash", "old")
+        page.evaluate(BUSY_HASH)
+        click(page, "Edit", ".items")
+        enter(page, "dialog textarea", "new")
+        confirm(page, "Save")
+        click(page, "Add field", "#key")
+        enter(page, "dialog textarea", "added")
+        page.key("Enter")
+        page.call("Input.insertText", text="its value")
+        confirm(page, "Add")
+        assert client.hmget("hash", "name", "added") == ["new", "its value"]
         check_clean(page, url_of(cluster.proxy.port))
 
 
