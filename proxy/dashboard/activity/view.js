@@ -7,7 +7,8 @@ import {$, setAttr, setText} from '../lib/dom.js';
 import {Poller} from '../lib/poller.js';
 import {addressOf, showChoiceLinks} from '../lib/router.js';
 import {fillTable} from '../lib/table.js';
-import {KEYS_DRAWN, busyKeys, clientsNow, drawKeys, drawn, largeKeys, slowCommands} from './reports.js';
+import {isScanning, largeKeys, scanKeys, scanLabel, stopScan} from './large_keys.js';
+import {busyKeys, clientsNow, slowCommands} from './reports.js';
 
 const REPORT_MS = 5000;
 const REPORTS = [{id: 'slow', label: 'Slow commands', load: slowCommands}, {id: 'busy', label: 'Busy keys', load: busyKeys},
@@ -17,8 +18,8 @@ let report = REPORTS[0];
 const reportPoller = new Poller(async isCurrent => {
   const asked = report;
   let found, isRefused = false;
-  setAttr($('draw-keys'), 'hidden', asked.load !== largeKeys);
-  setText($('draw-keys'), drawn.tries ? 'Draw again' : 'Draw ' + KEYS_DRAWN + ' keys');
+  setAttr($('scan-keys'), 'hidden', asked.load !== largeKeys);
+  setText($('scan-keys'), scanLabel());
   try {
     found = await asked.load();
   } catch (error) {
@@ -29,20 +30,21 @@ const reportPoller = new Poller(async isCurrent => {
   if (!isCurrent()) return;
   fillTable($('closer'), found.heads, found.lines);
   setText($('closer-note'), found.note);
-  return isRefused ? REFUSED_POLL_MS : drawn.busy ? 0 : REPORT_MS;
+  return isRefused ? REFUSED_POLL_MS : isScanning() ? 0 : REPORT_MS;
 }, POLL_MS / 4);
 
 export const activityView = {
   enter({show}) {
     report = REPORTS.find(one => one.id === show) ?? REPORTS[0];
+    if (report.load !== largeKeys) stopScan();
     showChoiceLinks($('views'), REPORTS.map(one => [one.label, addressOf('activity', {show: one.id})]), REPORTS.indexOf(report));
     reportPoller.start();
   },
-  leave() { reportPoller.stop(); },
+  leave() { reportPoller.stop(); stopScan(); },
 };
-$('draw-keys').addEventListener('click', async () => {
-  const drawing = drawKeys();
+$('scan-keys').addEventListener('click', async () => {
+  const scanning = isScanning() ? stopScan() : scanKeys();
   reportPoller.start();
-  await drawing;
+  await scanning;
   if (!$('activity').hidden) reportPoller.start();
 });

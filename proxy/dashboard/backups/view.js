@@ -3,10 +3,10 @@
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {ARCHIVE_STALE_MS} from '../cluster/problems.js';
-import {page} from '../cluster/state.js';
+import {page, silentShards} from '../cluster/state.js';
 import {eventItem, readEvents, withNotes} from '../events/list.js';
 import {$, el, levelMark, meter, notice, setAttr, setText, update} from '../lib/dom.js';
-import {NONE, bytes, count, dateAndTime, isNumber, plural, span, within} from '../lib/format.js';
+import {NONE, bytes, dateAndTime, exactTime, isNumber, names, plural, span, within} from '../lib/format.js';
 import {Poller} from '../lib/poller.js';
 import {addressOf} from '../lib/router.js';
 import {fillTable} from '../lib/table.js';
@@ -30,14 +30,26 @@ function jobRows({backup, job: only, jobs = only ? [only] : [], migration}) {
 }
 const commandHint = (text, command) => el('p', {}, text + ' ', el('code', {}, command));
 
-function backupSummary({backup, flushes}) {
-  const age = backup?.age_ms, lines = [];
-  if (!isNumber(age)) lines.push(notice('warn', el('b', {}, backup?.follows || backup?.copies?.length ? 'The first backup is being made'
-    : 'There is no backup'), commandHint('To start a continuous backup:', 'ringhold backup DIR --follow')));
-  else if (backup.follows) lines.push(notice(age > ARCHIVE_STALE_MS ? 'badly' : 'good', el('b', {}, 'The backup is continuous'),
-    el('p', {}, 'It is ' + span(age) + ' behind.')));
-  else lines.push(notice('info', el('b', {}, 'The newest backup is ' + span(age) + ' old'),
-    commandHint('Later writes are in no backup. To start a continuous backup:', 'ringhold backup DIR --follow')));
+function backupNotice(backup, silent) {
+  const age = backup?.age_ms, start = 'ringhold backup DIR --follow';
+  if (!isNumber(age) && silent.length) {
+    return notice('warn', el('b', {}, 'Whether there is a backup is not known'),
+      el('p', {}, 'The shards know it, and there is no answer from ' + names(silent) + '.'));
+  }
+  if (!isNumber(age)) {
+    return backup?.follows || backup?.copies?.length ? notice('warn', el('b', {}, 'The first backup has begun'), el('p', {}, 'It cannot restore anything yet.'))
+      : notice('warn', el('b', {}, 'There is no backup'), commandHint('To start a continuous backup:', start));
+  }
+  if (!backup.follows) {
+    return notice('info', el('b', {}, 'The newest backup is ' + span(age) + ' old'), backup.copies?.length ? el('p', {}, 'Another one is being made.')
+      : commandHint('Later writes are in no backup. To start a continuous backup:', start));
+  }
+  if (age <= ARCHIVE_STALE_MS) return notice('good', el('b', {}, 'The backup is continuous'), el('p', {}, 'It is ' + span(age) + ' behind.'));
+  return notice('badly', el('b', {}, 'A continuous backup is ' + span(age) + ' behind'),
+    commandHint('If it has stopped, start it again. To end it for good:', 'ringhold backup DIR --abort'));
+}
+function backupSummary(cluster) {
+  const {backup, flushes} = cluster, lines = [backupNotice(backup, silentShards(cluster))];
   if (flushes?.kept_until_ms > Date.now()) {
     lines.push(notice('info', el('b', {}, 'The flush of ' + dateAndTime(flushes.newest_ms) + ' can be undone'),
       commandHint('The shards keep its keys until ' + dateAndTime(flushes.kept_until_ms) + ':', 'ringhold undo-flush'),
@@ -46,22 +58,21 @@ function backupSummary({backup, flushes}) {
   return lines;
 }
 
-// The archives are known only from events. An archive's newest event has its location, and the start of the
-// period that it covers.
+// The archives are known only from events. The newest event that has a period's start stands for the backup.
+// Its end is in the same event, in a later one that has given the backup up, or in the cluster's status.
 let backupEvents = [];
 function archiveRows({backup}) {
-  const newest = new Map();
-  for (const event of backupEvents) if (event.archive && event.covers_from_ms && !newest.has(event.archive)) newest.set(event.archive, event);
-  // The cluster reports only the age of its newest backup. That may be a one-time backup that was made after
-  // the continuous backup had stopped.
-  const isNewest = event => Math.abs(Date.now() - backup.age_ms - event.time_ms) < ARCHIVE_STALE_MS / 12;
-  const isFollowed = backup?.follows && isNumber(backup.age_ms) && !backupEvents.some(event => event.continuous === false && isNewest(event));
-  const current = isFollowed ? [...newest.values()].find(event => event.continuous) : null;
-  return [...newest.values()].map(event => {
-    const from = event.covers_from_ms === 1 ? 'the first write' : dateAndTime(event.covers_from_ms);
-    const to = event === current ? span(backup.age_ms) + ' ago' : event.continuous ? '' : dateAndTime(event.time_ms);
-    return [el('span', {class: 'mono'}, event.archive), event.continuous ? 'continuous' : 'single backup',
-            from === to ? from : 'from ' + from + (to ? ' until ' + to : '')];
+  const isSameBackup = (a, b) => a.archive === b.archive && a.continuous === b.continuous;
+  const starts = backupEvents.filter(one => one.archive && one.covers_from_ms);
+  const endOf = start => !start.continuous ? start
+    : backupEvents.find(one => one.archive === start.archive && one.severity === 'warning' && one.last_ms > start.last_ms);
+  const archives = starts.filter(one => starts.find(other => isSameBackup(one, other)) === one).map(start => ({start, end: endOf(start)}));
+  return archives.map(({start, end}) => {
+    // The status describes the continuous backup that is furthest behind. Any other one reaches further.
+    const from = start.covers_from_ms, to = end ? end.covers_to_ms : backup?.follows ? backup.until_ms : null;
+    const until = !(to >= from) ? ', with an end that is not known here' : (end ? ' until ' : ' until at least ') + exactTime(to);
+    return [el('span', {class: 'mono'}, start.archive), !start.continuous ? 'single backup' : end ? 'continuous, given up' : 'continuous',
+            from === to && end ? exactTime(to) : 'from ' + (from === 1 ? 'the first write' : exactTime(from)) + until];
   });
 }
 function showArchives() {
@@ -88,9 +99,10 @@ export const backupsView = {
     const jobs = jobRows(cluster), backed = cluster.shards.filter(shard => isNumber(shard.backup_age_ms));
     update($('backup-state'), ...backupSummary(cluster));
     showArchives();
-    fillTable($('backup-shards'), ['Shard', 'Keys', 'Memory', 'Age of its backup'],
-      backed.slice(0, 100).map(shard => [shard.name, count(shard.keys), bytes(shard.bytes), span(shard.backup_age_ms)]));
+    fillTable($('backup-shards'), ['Shard', 'Age of its backup'],
+      backed.slice(0, 100).map(shard => [shard.name, span(shard.backup_age_ms)]));
     fillTable($('jobs'), ['Task', '<State', '<<Progress'], jobs);
-    setText($('jobs-note'), jobs.length ? '' : 'No snapshot is being copied, and no restore, import or slot migration is running.');
+    setText($('jobs-note'), jobs.length ? '' : silentShards(cluster).length ? 'Nothing runs at the shards that answer.'
+      : 'No snapshot is being copied, and no restore, import or slot migration is running.');
   },
 };

@@ -68,6 +68,17 @@ async function pollTenant() {
   if (page.tenant) page.cluster = page.metrics = null;
   return page.tenant !== null;
 }
+// Resolves to {label, title, advice} for a poll that has failed. A browser holds a request back while it asks
+// for a password, so a missing answer does not show that the proxy is gone. /healthz needs no password.
+async function lossOf({status}) {
+  const advice = 'If the user was deleted, or its password changed, reload the page to log in again.';
+  if (status === 403) return {label: 'Limited access', title: 'This user may not see the cluster'};
+  if (status === 401) return {label: 'Logged out', title: 'The proxy does not accept this login', advice};
+  if (!status && await ask('/healthz', POLL_MS).then(() => true, () => false)) {
+    return {label: 'No status', title: 'The proxy runs, but its status does not arrive', advice};
+  }
+  return {label: 'Unreachable', title: 'This proxy cannot be reached'};
+}
 async function poll() {
   try {
     if (!page.tenant || !await pollTenant()) {
@@ -76,11 +87,12 @@ async function poll() {
     if (page.lostAt) tell('good', 'The proxy answers again, after ' + span(Date.now() - page.lostAt));
     Object.assign(page, {lostAt: 0, isRefused: false, answeredAt: Date.now()});
   } catch (error) {
+    page.loss = await lossOf(error);
     page.isRefused = error.status === 403;
     if (page.isRefused) page.cluster = page.metrics = null;
     if (!page.lostAt) {
       page.lostAt = Date.now();
-      tell(page.isRefused ? 'info' : 'badly', page.isRefused ? 'This user may not see the cluster' : 'The proxy cannot be reached');
+      tell(page.isRefused ? 'info' : 'badly', page.loss.title);
     }
     page.lostWhy = error.message;
   }

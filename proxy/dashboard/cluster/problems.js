@@ -1,6 +1,6 @@
 // Derives alerts from the status and the metrics. An alert is {bad, title, lines, file, more, page}.
 
-import {bytes, clock, count, names, percent, plural} from '../lib/format.js';
+import {bytes, clock, collator, count, databasesText, names, percent, plural, sum} from '../lib/format.js';
 import {metric} from './prometheus.js';
 import {isDown, page, replicasOf, stateOf} from './state.js';
 import {slope} from './timeline.js';
@@ -21,8 +21,9 @@ function transferAlerts({backup, job: only, jobs = only ? [only] : []}) {
   // The alert omits the backup's age, which the header shows. A screen reader would announce an alert again
   // each time it changed.
   if (backup?.follows && backup.age_ms > ARCHIVE_STALE_MS) {
-    list.push({bad: true, title: 'The continuous backup is more than a minute behind', lines: ['Newer writes are in no backup.'],
-               more: 'See whether "ringhold backup --follow" still runs, and what it reports.', page: 'metrics#the-age-of-backups'});
+    list.push({bad: true, title: 'The continuous backup is more than a minute behind', lines: ['Its archive lacks the newer writes.'],
+               more: 'See whether "ringhold backup --follow" still runs, and what it reports. "ringhold backup DIR --abort" ends it for good.',
+               page: 'metrics#the-age-of-backups'});
   }
   for (const job of jobs) {
     if (job.title?.startsWith('export')) {
@@ -47,7 +48,8 @@ const WARNINGS = {
   'directory': ['A data directory was deleted', 'replication#a-replica-that-is-damaged-or-has-lost-its-disk'],
   'differs': ['A replica differs from the others', 'replication#a-replica-that-differs'],
   'replica-down': ['Not all replicas are up', 'replace-a-server'],
-  'memory': ['A shard has little memory left', 'resizing#fill-the-shards-evenly'],
+  'memory': ['A shard has little memory left', 'troubleshooting#the-memory-is-full'],
+  'backup': ['A server has trouble with its backup or snapshot', 'troubleshooting#the-disk-is-full'],
   'disk': ['A disk is nearly full', 'replication#on-disk'],
   'wait': ['Something has waited for over 2 s', 'waits#the-waits'],
   'quota': ['A tenant is at its quota', 'metrics#tenants'],
@@ -63,10 +65,10 @@ const WARNINGS = {
   'behind': ['servers.json is behind', 'servers-json#several-proxies'],
 };
 function warningAlerts({warnings = [], shards}) {
-  // Skip the replicas of a shard that is down, because that shard's alert already names them.
+  // Skip the replicas of a shard that is down, and the continuous backup, because other alerts name them.
   const named = shards.filter(isDown).flatMap(shard => replicasOf(shard).map(replica => replica.addr + ' '));
   return Object.entries(WARNINGS).flatMap(([kind, [title, page]]) => {
-    const lines = warnings.filter(one => one.kind === kind).map(one => one.text)
+    const lines = warnings.filter(one => one.kind === kind && !one.text.startsWith('the continuous backup')).map(one => one.text)
       .filter(text => kind !== 'replica-down' || !named.some(address => text.startsWith(address)));
     return lines.length ? [{bad: kind === 'directory' || kind === 'differs', title, page, lines: lines.slice(0, 5),
                             more: lines.length > 5 ? 'And more: see "ringhold status --check".' : ''}] : [];
@@ -91,13 +93,32 @@ function tenantAlerts({databases, quota, eviction, ops, maxOps}) {
                                   lines: ['Writes that need memory are refused with OOM. Delete keys, or ask for a higher quota.']})),
           ...(isAtRate(ops, maxOps) ? [{title: 'This tenant is at its rate of ' + count(maxOps) + ' commands per second', lines: [AT_RATE]}] : [])];
 }
+function keysOfShards(shards, tenants) {
+  const share = sum(shards.map(shard => shard.share)), placed = shards.flatMap(shard => shard.placed ?? []).sort(collator.compare);
+  const hit = tenants.filter(tenant => tenant.databases.some(one => shards.some(shard => shard.name === one.shard))).map(tenant => tenant.name);
+  return [share > 0 && (share < .99999 ? percent(share) + ' of ' : '') + 'database 0', placed.length && databasesText(placed),
+    hit.length && (hit.length > 1 ? 'tenants ' : 'tenant ') + names(hit)].filter(Boolean).join('; ');
+}
+// Each shard that is down has an alert of its own, unless there are many.
+function downAlerts({shards, warnings = [], tenants = []}) {
+  const down = shards.filter(isDown), serverLine = replica => replica.addr + ' is ' + (replica.state ?? 'unknown');
+  return (down.length > 3 ? [down] : down.map(shard => [shard])).map(group => {
+    // These warnings name the servers that must be started to bring a shard back.
+    const cures = warnings.filter(one => one.kind === 'shard-down' && group.some(shard => one.text.startsWith('shard ' + shard.name + ' has')));
+    const servers = group.flatMap(replicasOf).filter(replica => group.length === 1 || stateOf(replica).word !== 'up'), keys = keysOfShards(group, tenants);
+    return {bad: true, title: group.length > 1 ? plural(group.length, 'shard') + ' are down: ' + names(group.map(shard => shard.name))
+              : 'Shard ' + group[0].name + ' is down', page: 'troubleshooting#a-shard-is-down',
+            lines: [...keys ? ['Commands fail in: ' + keys + '.'] : [], ...cures.slice(0, 5).map(one => one.text), ...servers.slice(0, 9).map(serverLine)],
+            more: servers.length > 9 ? 'And more: see the view Servers.' : ''};
+  });
+}
 export function alertsNow() {
   const list = [], cluster = page.cluster;
   if (page.lostAt && page.isRefused) {
-    list.push({bad: false, title: 'This user may not see the cluster', lines: [page.lostWhy],
+    list.push({bad: false, title: page.loss.title, lines: [page.lostWhy],
                more: 'Keys, Queues and Console do what the rules of this user allow.'});
   } else if (page.lostAt) {
-    list.push({bad: true, title: 'This proxy cannot be reached', lines: [page.lostWhy],
+    list.push({bad: true, title: page.loss.title, lines: [page.lostWhy, page.loss.advice].filter(Boolean),
                more: 'Since ' + clock(page.lostAt) + '. ' + (page.answeredAt ? 'What is shown below is from ' + clock(page.answeredAt) + '. ' : '') +
                      'The page keeps trying and goes on by itself.'});
   }
@@ -107,18 +128,7 @@ export function alertsNow() {
     list.push({bad: Boolean(pending.error), title: pending.error ? 'An edit of servers.json was refused' : 'An edit of servers.json is waiting',
                lines: [pending.error, pending.note].filter(Boolean), file: pending.file, page: 'errors#edits-of-serversjson'});
   }
-  const down = cluster.shards.filter(isDown);
-  // These warnings name the servers that must be started to bring a shard back.
-  const cures = (cluster.warnings ?? []).filter(one => one.kind === 'shard-down').map(one => one.text);
-  if (down.length > 3) {
-    list.push({bad: true, title: plural(down.length, 'shard') + ' are down', lines: [names(down.map(shard => shard.name)), ...cures.slice(0, 5)],
-               more: 'Commands on their keys fail; all others are served.'});
-  } else for (const shard of down) {
-    const lines = [...cures.filter(text => text.startsWith('shard ' + shard.name + ' has')),
-                   ...replicasOf(shard).map(replica => stateOf(replica).why || replica.addr + ' is ' + stateOf(replica).word)];
-    list.push({bad: true, title: 'Shard ' + shard.name + ' is down', lines, page: 'errors#replies-the-shard-cannot-be-reached',
-               more: 'Commands on its keys (' + percent(shard.share) + ' of all slots) fail; all others are served.'});
-  }
+  list.push(...downAlerts(cluster));
   if (!cluster.shards.length) list.push({title: 'There is no topology yet', lines: ['The proxy waits for the servers that servers.json names.']});
   list.push(...memoryAlerts(cluster), ...rateAlerts(cluster.tenants ?? []), ...warningAlerts(cluster), ...transferAlerts(cluster), ...certificateAlerts());
   if (page.metricsError) list.push({title: 'Latencies and rates of this proxy are not shown', lines: [page.metricsError]});

@@ -34,13 +34,13 @@ function whoDidIt({by}) {
   return ['by user ', el('b', {}, by.user), ...(by.certificate ? [' with certificate ', el('b', {}, by.certificate)] : []),
     ...(by.name ? [' as client ', el('b', {}, by.name)] : []), ' from ', el('b', {}, by.address)];
 }
-export function eventItem({t, level, text, event = null}) {
+export function eventItem({t, level, text, event = null, note = null}) {
   const who = event ? whoDidIt(event) : [];
   const more = !event ? ['seen by this page'] : [event.count > 1 && count(event.count) + ' times since ' + dateAndTime(event.time_ms),
     event.via && 'at ' + event.via].filter(Boolean);
   return el('li', {}, el('time', {datetime: new Date(t).toISOString()}, dateAndTime(t), el('small', {}, ago(Date.now() - t))),
     el('span', {class: level}, shape(LEVEL_SHAPES[level])),
-    el('span', {class: 'text'}, text, el('small', {}, ...who, (who.length && more.length ? ', ' : '') + more.join(', '))),
+    el('span', {class: 'text'}, text, el('small', {}, ...who, (who.length && more.length ? ', ' : '') + more.join(', ')), note),
       event ? el('span', {class: 'badge'}, event.kind) : el('span'));
 }
 

@@ -6,13 +6,16 @@ import {$, emptyState, notice, setAttr, setText, update} from '../lib/dom.js';
 import {Poller} from '../lib/poller.js';
 import {addressOf, showChoiceLinks} from '../lib/router.js';
 import {EVENT_KINDS, eventItem, readEvents, withNotes} from './list.js';
+import {undoNote} from './undo.js';
 
 const EVENTS_MS = 3000, FIRST_EVENTS = 200, ALL_EVENTS = 5000;
-const eventsShown = {kind: '', most: FIRST_EVENTS, answer: {events: []}};
+const eventsShown = {kind: '', most: FIRST_EVENTS, answer: {events: []}, restores: []};
+const isFlush = event => event?.kind === 'flush';
 
 function showEvents() {
-  const {kind, answer} = eventsShown, wanted = $('event-filter').value.trim().toLowerCase();
-  const items = withNotes(answer).filter(one => one.event || !kind).map(eventItem).filter(item => item.textContent.toLowerCase().includes(wanted));
+  const {kind, answer, restores} = eventsShown, wanted = $('event-filter').value.trim().toLowerCase(), flushes = answer.events.filter(isFlush);
+  const itemOf = one => eventItem({...one, note: isFlush(one.event) ? undoNote(one.event, flushes, restores) : null});
+  const items = withNotes(answer).filter(one => one.event || !kind).map(itemOf).filter(item => item.textContent.toLowerCase().includes(wanted));
   update($('event-list'), ...items);
   setAttr($('more-events'), 'hidden', !answer.more || eventsShown.most === ALL_EVENTS);
   update($('event-note'), answer.error ? notice('warn', "The cluster's events are not shown. " + answer.error.message)
@@ -22,8 +25,9 @@ function showEvents() {
 }
 const eventPoller = new Poller(async isCurrent => {
   const answer = await readEvents(eventsShown.kind, eventsShown.most);
+  const restores = answer.events.some(isFlush) ? (await readEvents('restore', FIRST_EVENTS)).events : [];
   if (!isCurrent()) return;
-  eventsShown.answer = answer;
+  Object.assign(eventsShown, {answer, restores});
   showEvents();
   return answer.error?.status === 403 ? REFUSED_POLL_MS : 0;
 }, EVENTS_MS);

@@ -34,8 +34,16 @@ export function span(ms) {
 }
 export const plural = (number, word) => count(number) + ' ' + word + (number === 1 ? '' : 's');
 export const names = list => list.length > 6 ? list.slice(0, 5).join(', ') + ' and ' + (list.length - 5) + ' more' : list.join(', ');
+// Returns text such as "database 3" or "databases 0, 2 to 15".
+export function databasesText(databases) {
+  const follows = i => i > 0 && i < databases.length && Number(databases[i]) === Number(databases[i - 1]) + 1;
+  const parts = databases.map((db, i) => !follows(i) ? ', ' + db : follows(i + 1) ? '' : (follows(i - 1) ? ' to ' : ', ') + db);
+  return (databases.length > 1 ? 'databases ' : 'database ') + parts.join('').slice(2);
+}
 export const shorten = (text, most) => text.length > most ? text.slice(0, most) + ' …' : text;
-export const dateAndTime = ms => new Date(ms).toLocaleDateString('en-GB', {day: 'numeric', month: 'short', timeZone: 'UTC'}) + ', ' + clock(ms);
+// `ringhold restore --to` accepts both forms.
+export const exactTime = ms => new Date(ms).toISOString().replace('T', ' ').replace('Z', ' UTC');
+export const dateAndTime = ms => exactTime(ms).replace(/\.\d+/, '');
 // Like span(), but the text changes at most once a minute.
 export const ago = ms => ms < 60000 ? 'just now' : (ms < 3600000 ? Math.floor(ms / 60000) + ' min' : span(ms)) + ' ago';
 export const within = (text, value, limit) => text(value) + (limit ? ' of ' + text(limit) : '');

@@ -1,7 +1,7 @@
 // The tiles that show the current statistics.
 
 import {total} from '../cluster/prometheus.js';
-import {isUp, page, replicasOf, stateOf} from '../cluster/state.js';
+import {isUp, page, replicasOf, silentShards, stateOf} from '../cluster/state.js';
 import {earlier, hitRate, slope, timeline} from '../cluster/timeline.js';
 import {$, el, setText} from '../lib/dom.js';
 import {NONE, bytes, count, isNumber, names, percent, plural, rate, seconds, sum} from '../lib/format.js';
@@ -27,7 +27,7 @@ export function showTiles() {
   const {shards} = page.cluster, last = timeline[timeline.length - 1], known = key => shards.map(shard => shard[key]).filter(isNumber);
   const add = key => known(key).length ? sum(known(key)) : null;
   // The statistics of a shard that does not answer are unknown, so the totals are shown as lower bounds.
-  const unknown = shards.filter(shard => !isNumber(shard.keys)).map(shard => shard.name);
+  const unknown = silentShards(page.cluster);
   const least = text => unknown.length && text !== NONE ? '≥ ' + text : text;
   const without = text => [unknown.length ? 'without ' + (unknown.length > 3 ? plural(unknown.length, 'shard') : names(unknown)) : '',
     text].filter(Boolean).join('; ');
@@ -35,7 +35,8 @@ export function showTiles() {
   tile('ops', 'Operations', least(rate(last?.ops)), '/s', here === null ? 'all shards' : rate(here) + ' /s via this proxy');
   tileOf('latency', 'Latency, p99', seconds(last?.p99), last?.p50 ? 'p50 ' + seconds(last.p50) : 'no commands just now');
   const minute = timeline.length > 1 ? hitRate(earlier(timeline, 60000, 70000), last) : null, hits = add('hits'), misses = add('misses');
-  tileOf('hits', 'Hit rate, last minute', percent(minute), hits + misses > 0 ? percent(hits / (hits + misses)) + ' since the start' : 'no reads yet');
+  tileOf('hits', 'Hit rate, last minute', percent(minute), hits + misses > 0 ? percent(hits / (hits + misses)) + ' since the start'
+    : unknown.length ? without('') : 'no reads yet');
   const gone = add('evicted'), over = add('expired');
   tile('keys', 'Keys', least(count(add('keys'))), '', without(gone === null ? '' : count(over) + ' expired, ' + count(gone) + ' evicted'));
   tileOf('memory', 'Memory', least(bytes(add('bytes'))), without(unknown.length ? '' : 'keys and values'));

@@ -19,7 +19,7 @@ let recentEvents = {events: []};
 
 function showRecent() {
   const items = withNotes(recentEvents).slice(0, RECENT_SHOWN).map(eventItem);
-  update($('recent'), ...(items.length ? items : [el('li', {class: 'none quiet'}, 'Nothing has happened yet.')]));
+  update($('recent'), ...(items.length ? items : [el('li', {class: 'none quiet'}, recentEvents.error?.message ?? 'No event is on record.')]));
 }
 const recentPoller = new Poller(async () => {
   recentEvents = await readEvents('', RECENT_SHOWN);

@@ -1,94 +1,32 @@
 // The Queues view. It lists the lists and streams of all databases, with the problematic ones first, and the
 // blocked clients.
 
-import {readOwners, shardOf} from '../cluster/slots.js';
-import {isDown, page} from '../cluster/state.js';
-import {KEY_TYPES, keyLink, nameNode, readFactsAndLength, typeBadge} from '../keys/facts.js';
-import {Listing} from '../keys/listing.js';
+import {shardOf} from '../cluster/slots.js';
+import {keyLink, nameNode, readFactsAndLength, typeBadge} from '../keys/facts.js';
+import {failureTexts} from '../keys/survey.js';
 import {$, el, emptyState, levelMark, notice, quiet, setText, update} from '../lib/dom.js';
-import {NONE, count, names, percent, rate, span} from '../lib/format.js';
+import {NONE, clock, count, names, rate, span} from '../lib/format.js';
 import {Poller} from '../lib/poller.js';
 import {fillTable} from '../lib/table.js';
-import {call, oneRedisNotice, reach, readReach} from '../net/databases.js';
+import {oneRedisNotice} from '../net/databases.js';
 import {clientText, placeOfWait, readBlocked} from './blocked.js';
+import {QueueSearch, pauseForTenant} from './search.js';
 import {bySeverity, watchOf} from './watch.js';
 
-const QUEUES_MS = 2000, SEARCH_MS = 30000;
-const QUEUE_TYPES = ['stream', 'list'];
-const CANDIDATES_MAX = 2000;  // The limit applies to each type in each database.
-const QUEUES_WATCHED = 50, WAITS_SHOWN = 50;
-const sought = {queues: [], total: 0, isComplete: true, errors: [], listings: [], dueAt: 0, isRunning: false, round: 0};
+const QUEUES_MS = 2000, WAITS_SHOWN = 50, COMMANDS_PER_QUEUE = 6;
+const search = new QueueSearch(showSearch, () => queuePoller.start());
 
-// Scans for keys of one type. After each step, it passes the queues found and their lengths to `onFound`.
-async function searchType(db, type, onFound) {
-  const listing = new Listing({db, type}), steps = [];
-  const measure = key => call(db, KEY_TYPES[type].length, key).then(length => [{db, key, type, length}], () => []);
-  let seen = 0;
-  sought.listings.push(listing);
-  await listing.run(CANDIDATES_MAX, () => {
-    const keys = [...listing.keys].slice(seen, CANDIDATES_MAX);
-    seen += keys.length;
-    if (keys.length) steps.push(Promise.all(keys.map(measure)).then(queues => onFound(queues.flat())));
-    showSearch(percent(listing.part, 0) + ' of database ' + db);
-  });
-  await Promise.all(steps);
-  return listing;
+function showSearch() {
+  const {queues, known, isBusy, isStopped, isComplete, endedAt, progress} = search;
+  const part = known.size > queues.length ? count(queues.length) + ' of ' + count(known.size) + ': those that change, and the longest. ' : '';
+  setText($('queue-search'), isBusy ? 'Stop' : 'Search again');
+  setText($('queue-count'), part + (isBusy ? 'Searching ' + (progress || '…')
+    : (isComplete ? '' : 'Not all keys were searched. ') + (isStopped ? 'The search is stopped.' : 'Searched at ' + clock(endedAt))));
 }
-
-// Selects the longest queues of each type. Streams have their own quota, because there are few of them and
-// they can be stuck at any length. A later entry for a key replaces an earlier entry.
-function watchLongest(queues) {
-  const distinct = [...new Map(queues.map(one => [one.db + ' ' + one.key, one])).values()];
-  sought.queues = QUEUE_TYPES.flatMap(type => distinct.filter(one => one.type === type).sort((a, b) => b.length - a.length).slice(0, QUEUES_WATCHED));
-  return distinct.length;
-}
-
-// Returns the databases with keys, smallest first. Database 0 is always included while a shard is down,
-// because that shard's keys are not counted.
-function databasesToSearch() {
-  const isCounted = !page.cluster?.shards.some(isDown);
-  return reach.databases.filter(one => one.keys !== 0 || !isCounted && one.db === 0).sort((a, b) => a.keys - b.keys);
-}
-
-// A slow search is repeated only when the user asks for it. The results of the previous search stay visible
-// until the new search ends.
-async function searchQueues() {
-  const round = ++sought.round, isCurrent = () => round === sought.round, begin = Date.now(), found = [], errors = [];
-  const onFound = queues => {
-    if (!isCurrent()) return;
-    const areFirst = !sought.queues.length;
-    found.push(...queues);
-    watchLongest([...sought.queues, ...queues]);
-    sought.total = found.length;
-    if (areFirst) queuePoller.start();
-  };
-  Object.assign(sought, {isRunning: true, dueAt: Infinity, listings: []});
-  showSearch('');
-  await Promise.allSettled([readReach(), readOwners()]);
-  for (const {db} of databasesToSearch()) {
-    if (!isCurrent()) return;
-    const listings = await Promise.all(QUEUE_TYPES.map(type => searchType(db, type, onFound))), error = listings.find(one => one.error)?.error;
-    if (error && (!error.isRefusal || db === 0)) errors.push('Database ' + db + ' cannot be searched: ' + error.message);
-    if (error && !error.isRefusal) found.push(...sought.queues.filter(queue => queue.db === db));
-  }
-  if (!isCurrent()) return;
-  Object.assign(sought, {total: watchLongest(found), isComplete: sought.listings.every(one => one.isDone || one.error), errors,
-    isRunning: false, dueAt: Date.now() - begin < 1000 || errors.length ? Date.now() + SEARCH_MS : Infinity});
-  showSearch('');
-  queuePoller.start();
-}
-function stopSearch() {
-  ++sought.round;
-  for (const listing of sought.listings) listing.stop();
-  Object.assign(sought, {isRunning: false, isComplete: sought.isComplete && !sought.isRunning});
-  showSearch('');
-}
-function showSearch(progress) {
-  const {queues, total, isRunning, isComplete} = sought;
-  setText($('queue-search'), isRunning ? 'Stop' : 'Search again');
-  setText($('queue-count'), isRunning ? 'Searching ' + (progress || '…')
-    : total > queues.length ? 'the ' + count(queues.length) + ' longest of ' + count(total) + (isComplete ? '' : ' that were searched')
-    : isComplete ? '' : 'not all keys were searched');
+function nothingToShow() {
+  if (!search.endedAt && search.isRunning) return emptyState('Searching …');
+  return emptyState('No lists or streams' + (search.isComplete && !search.failures.length ? '' : ' among the keys that were searched'),
+    'A list that is empty does not exist: its consumers appear below while they wait.');
 }
 
 async function measureQueue(queue) {
@@ -107,7 +45,7 @@ function verdictOf({watch, isThere, error}, blocked) {
   return isThere ? watch.verdict(blocked) : {level: 'good', title: 'Empty', lines: []};
 }
 function queueRow({db, key, type, watch, verdict}) {
-  const growth = watch.series.perSecond('length'), shard = shardOf(db, key);
+  const growth = watch.series.recent.perSecond('length'), shard = shardOf(db, key);
   return [el('span', {}, keyLink(db, key), el('small', {class: 'quiet'}, 'database ' + db + (shard ? ', shard ' + shard : ''))), typeBadge(type),
     count(watch.series.last?.length), growth ? (growth > 0 ? '+' : '−') + rate(Math.abs(growth)) + ' /s' : NONE,
     el('span', {}, levelMark(verdict.level, verdict.title), ...verdict.lines.map(line => el('small', {}, line)))];
@@ -120,27 +58,23 @@ function waitRow(wait) {
 }
 
 async function watchQueues(isCurrent) {
-  if (Date.now() >= sought.dueAt) searchQueues();
-  const [blocked, ...measured] = await Promise.all([readBlocked(), ...sought.queues.map(measureQueue)]);
+  if (Date.now() >= search.dueAt) search.run(true);
+  const [blocked, ...measured] = await Promise.all([readBlocked(), ...search.queues.map(measureQueue)]);
   if (!isCurrent()) return;
   const queues = measured.map(queue => ({...queue, verdict: verdictOf(queue, blocked)})).sort((a, b) => bySeverity(a.verdict, b.verdict));
   fillTable($('queue-list'), ['Queue', '<Type', 'Length', 'Change', '<<State'], queues.map(queueRow));
   update($('queue-elsewhere'), oneRedisNotice('queues'));
-  update($('queue-note'), ...sought.errors.map(text => notice('warn', text)), queues.length || sought.errors.length ? null
-    : sought.isRunning ? emptyState('Searching …') : emptyState('No lists or streams',
-      'A list that is empty does not exist: its consumers appear below while they wait.'));
+  update($('queue-note'), ...failureTexts(search.failures).map(text => notice('warn', text)), queues.length ? null : nothingToShow());
   fillTable($('blocked'), ['Waits for', '<Command', 'Clients', 'Longest wait', '<<Who'], (blocked ?? []).slice(0, WAITS_SHOWN).map(waitRow));
   setText($('blocked-note'), !blocked ? 'The clients are not shown: this user may not list them, or the proxy does not answer.'
     : (blocked.length ? '' : 'No client is blocked. ') + 'Consumers that poll, or that use another proxy or a data server, do not appear here.');
-  // Each queue needs about six commands. Slow down, so that they take at most a tenth of a tenant's rate
-  // limit.
-  return page.tenant?.maxOps ? 1000 * 6 * queues.length / (page.tenant.maxOps / 10) : 0;
+  return pauseForTenant(COMMANDS_PER_QUEUE * queues.length);
 }
 const queuePoller = new Poller(watchQueues, QUEUES_MS);
 
 export const queuesView = {
   isDetailed: true,
-  enter() { sought.dueAt = 0; queuePoller.start(); },
-  leave() { queuePoller.stop(); stopSearch(); },
+  enter() { search.dueAt = 0; queuePoller.start(); },
+  leave() { queuePoller.stop(); search.stop(); },
 };
-$('queue-search').addEventListener('click', () => sought.isRunning ? stopSearch() : searchQueues());
+$('queue-search').addEventListener('click', () => search.isBusy ? search.stop() : search.run(false));

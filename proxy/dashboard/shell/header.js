@@ -1,13 +1,13 @@
 // The header, the alerts, and the title and icon of the tab.
 
 import {alertsNow} from '../cluster/problems.js';
-import {page} from '../cluster/state.js';
+import {page, silentShards} from '../cluster/state.js';
 import {$, SVG, el, levelMark, once, setAttr, shape, update} from '../lib/dom.js';
-import {NONE, clock, isNumber, names, span} from '../lib/format.js';
+import {clock, isNumber, names, span} from '../lib/format.js';
 
 function showLink() {
   const last = page.answeredAt ? 'last answer ' + clock(page.answeredAt) : 'no answer yet';
-  const [kind, icon, text] = page.lostAt ? (page.isRefused ? ['warn', 'other', 'Limited access'] : ['bad', 'down', 'Unreachable'])
+  const [kind, icon, text] = page.lostAt ? [...page.isRefused ? ['warn', 'other'] : ['bad', 'down'], page.loss.label]
     : page.paused ? ['warn', 'paused', 'Paused, ' + last]
     : page.answeredAt ? ['ok', 'up', 'Live'] : ['warn', 'other', 'Connecting'];
   setAttr($('link'), 'class', 'pill ' + kind);
@@ -17,9 +17,10 @@ function showLink() {
 }
 const showFacts = once((...parts) => JSON.stringify(parts), (...parts) =>
   $('facts').replaceChildren(...parts.map(([label, value]) => el('span', {}, label + ' ', el('b', {}, value)))));
-function backupFact({backup, shards}) {
-  if (isNumber(backup?.age_ms)) return span(backup.age_ms) + ' old' + (backup.follows ? ', continuous' : '');
-  return !backup || !shards.every(shard => isNumber(shard.keys)) ? NONE : backup.follows ? 'being made' : 'none';
+function backupFact(cluster) {
+  const {backup} = cluster;
+  if (isNumber(backup?.age_ms)) return backup.follows ? 'continuous, ' + span(backup.age_ms) + ' behind' : span(backup.age_ms) + ' old';
+  return !backup || silentShards(cluster).length ? 'not known' : backup.follows ? 'begun' : 'none';
 }
 const ICON = $('icon').getAttribute('href');
 const ICON_OF_TROUBLE = 'data:image/svg+xml,' + encodeURIComponent('<svg xmlns="' + SVG + '" viewBox="0 0 32 32">' +

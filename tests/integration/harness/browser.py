@@ -45,7 +45,7 @@ class Browser:
         self.problems = []  # what stood in the console, and what could not be loaded
         self.requests = []  # the address of everything that was asked for
         self.sent = []  # the messages of its WebSockets
-        self.password = None  # (user, password): see log_in_as
+        self.password = None  # (user, password): see log_in_as. None: its user cancels the question
         self._ids = itertools.count(1)
         self._replies = {}
         self._buffer = b""
@@ -176,7 +176,9 @@ class Browser:
         elif method == "Fetch.requestPaused":
             self._post("Fetch.continueRequest", requestId=event["requestId"])
         elif method == "Fetch.authRequired":
-            answer = {"response": "ProvideCredentials", "username": self.password[0], "password": self.password[1]}
+            answer = {"response": "CancelAuth"}
+            if self.password:
+                answer = {"response": "ProvideCredentials", "username": self.password[0], "password": self.password[1]}
             self._post("Fetch.continueWithAuth", requestId=event["requestId"], authChallengeResponse=answer)
 
     # --- The process ---

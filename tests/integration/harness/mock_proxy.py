@@ -14,7 +14,6 @@ import ssl
 import sys
 import threading
 import time
-import urllib.parse
 
 from harness.workspace import ROOT
 
@@ -94,7 +93,6 @@ class State:
             "cmd=get user=default redir=-1 resp=3 lib-name=redis-py lib-ver=5.0"
             for number in range(1, 4)
         ]  # fmt: skip
-        self.sizes = {f"key:{number}": 100 + number for number in range(50)}  # key → bytes
         for name in names:
             self.add(name)
 
@@ -241,10 +239,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.answer(200, "application/json", json.dumps(getattr(state, self.path[1:])).encode())
             elif self.path == "/clients":
                 self.answer(200, "text/plain; charset=utf-8", "".join(line + "\n" for line in state.clients).encode())
-            elif self.path == "/randomkey" and state.sizes:
-                self.answer(200, "application/json", json.dumps(random.choice(list(state.sizes))).encode())
-            elif self.path.startswith("/memory/"):
-                self.answer(200, "application/json", json.dumps(state.sizes[urllib.parse.unquote(self.path[8:])]).encode())
             else:
                 self.answer(404, "text/plain", b"not here\n")
 

@@ -190,7 +190,7 @@ def a_certificate_that_expires_is_shown():
 def backups_and_jobs_are_shown():
     with made_up(names_of(2)) as (page, mock):
         assert "backup none" in page.text("#facts"), page.text("#facts")
-        for age_ms, follows, fact in ((5 * 3600_000, False, "backup 5 h 0 min old"), (4000, True, "backup 4 s old, continuous")):
+        for age_ms, follows, fact in ((5 * 3600_000, False, "backup 5 h 0 min old"), (4000, True, "backup continuous, 4 s behind")):
             mock.state.backup = {"age_ms": age_ms, "follows": follows}
             page.wait(lambda: fact in page.text("#facts"), fact)
             assert page.text("#alerts") == ""
@@ -236,7 +236,7 @@ def slow_commands_are_grouped_and_times_have_their_zone():
         go(page, "activity")
         shows(page, "#closer", "user:*")
         rows = page.evaluate("[...document.querySelectorAll('#closer tbody tr')].map(row => row.innerText.split(/\\s+/).join(' '))")
-        assert len(rows) == 2 and rows[0] == "HGETALL cart:* hgetall cart:2 3 50.0 ms 2 Jan, 00:00:03 UTC 10.0.0.7:1", rows
+        assert len(rows) == 2 and rows[0] == "HGETALL cart:* hgetall cart:2 3 50.0 ms 1970-01-02 00:00:03 UTC 10.0.0.7:1", rows
 
 
 @case(slow=True)
@@ -388,16 +388,6 @@ def a_closer_look():
         choose(page, "Clients")
         shows(page, "#closer", "10.0.0.3:50123 <imgsrc=xonerror=alert(1)> redis-py")
         assert "3 clients" in page.text("#closer-note")
-        # Keys are drawn only when somebody wants it, and not for ever.
-        choose(page, "Large keys")
-        mock.state.sizes[evil] = 5 * 2**20
-        page.evaluate("new Promise(done => setTimeout(done, 300))")
-        drawn = lambda: sum(address.endswith("/randomkey") for address in page.requests)  # noqa: E731
-        assert drawn() == 0
-        page.evaluate("document.querySelector('#draw-keys').click()")
-        page.wait("document.querySelector('#closer-note').innerText.startsWith('The largest of')", "the largest keys")
-        shows(page, "#closer", evil)
-        assert drawn() == 300 and page.text("#closer tbody tr").split() == [*evil.split(), "5.00", "MB"], page.text("#closer tbody tr")
         assert not page.evaluate("document.querySelector('main img')")
         for size in (DESKTOP, TABLET, PHONE):
             for dark in (False, True):
@@ -414,7 +404,7 @@ def a_closer_look():
 @case(slow=True)
 def what_a_client_may_not_see():
     with made_up(names_of(1)) as (page, mock):
-        mock.state.failing = dict.fromkeys(("/slowlog", "/busykeys", "/clients", "/randomkey"), 403)
+        mock.state.failing = dict.fromkeys(("/slowlog", "/busykeys", "/clients"), 403)
         go(page, "activity", show="large")
         for label in ("Clients", "Busy keys", "Slow commands"):
             choose(page, label)
@@ -448,6 +438,7 @@ def refusals_are_told():
         assert page.text("#link") == "Live" and len(arcs(page)) == 3
         mock.state.failing = {"/cluster": 401, "/metrics": 401}
         page.wait("document.querySelector('#alerts').innerText.includes('HTTP 401: this client may not read it')", "not allowed")
+        assert page.text("#link") == "Logged out"
         mock.state.failing = {}
         page.wait("!document.querySelector('.alert')", "all is well again")
 

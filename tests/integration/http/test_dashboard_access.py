@@ -9,8 +9,8 @@ import threading
 from harness.browser import Browser
 from harness.case import case
 from harness.cluster import Cluster
-from harness.dashboard import check_clean, check_looks, click, dashboard, enter, go, shows, url_of, wait_live
-from harness.users import AsUser, add_tenant, define
+from harness.dashboard import check_clean, check_looks, click, confirm, dashboard, enter, go, shows, url_of, wait_live
+from harness.users import AsUser, add_tenant, ask, define
 from harness.workspace import ROOT
 
 
@@ -87,10 +87,7 @@ def a_user_with_a_password_and_few_rights():
             page.key("Enter")
             click(page, "shop:1", "#key-list")
             shows(page, "#key", "mine")
-            click(page, "Delete", "#key")
-            click(page, "Delete", "dialog")
-            shows(page, "dialog", "NOPERM")
-            assert client.exists("shop:1")
+            assert not [label for label in ("Edit", "Delete") if label in page.text("#key")] and client.get("shop:1") == "mine"
             define(cluster.proxy, "reader +scan")
             go(page, "keys", by="", key="other:1")
             shows(page, "#key-list", "no access", "String")
@@ -98,7 +95,23 @@ def a_user_with_a_password_and_few_rights():
             assert "hidden value" not in page.text()
             go(page, "keys", db=2, key="shop:1")
             shows(page, "#key", "NOPERM")
+            go(page, "queues")
+            shows(page, "#queue-note", "Could not search databases 1 to 15: NOPERM")
+            client.hset("shop:hash", "f", "old")
+            define(cluster.proxy, "reader +hset")
+            go(page, "keys", key="shop:hash")
+            click(page, "Edit", ".items")
+            enter(page, "dialog textarea", "new")
+            confirm(page, "Save")
+            assert client.hgetall("shop:hash") == {"f": "new"}
             check_clean(page, url_of(cluster.proxy.port), refusals=True)
+            click(page, "Edit", ".items")
+            enter(page, "dialog textarea", "too late")
+            page.password = None
+            assert ask(cluster.proxy, "ACL DELUSER reader") == 1
+            click(page, "Save", "dialog")
+            shows(page, "dialog", "HTTP 401")
+            assert client.hget("shop:hash", "f") == "new"
 
 
 @case(timeout=120)
@@ -124,7 +137,7 @@ def a_tenant_sees_its_own_and_nothing_else():
             check_clean(page, url_of(cluster.proxy.port), refusals=True)
 
 
-@case(timeout=120, full_only=True)
+@case(timeout=120)
 def a_user_with_a_certificate_of_its_own():
     with Cluster(1) as cluster:
         with cluster.proxy.connect() as connection:
@@ -136,3 +149,5 @@ def a_user_with_a_certificate_of_its_own():
             enter(page, "#command", "GET k\nDEL k")
             page.key("Enter")
             shows(page, "#output", '"v"', "NOPERM")
+            assert ask(cluster.proxy, "ACL DELUSER ringhold-client") == 1
+            shows(page, "#problems", "The proxy runs, but")  # The browser waits for a password.
