@@ -84,16 +84,21 @@ Error only_for_groups(std::string_view option) {
           " option is only supported by XREADGROUP. You called XREAD instead."};
 }
 
+Error unbalanced_streams(std::string_view command) {
+  if (to_lower(command).starts_with("xreadgroup"))
+    return {
+        "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified."};
+  return {"ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified."};
+}
+
 // Takes the first option of `words`, and returns the number of its words.
-Result<std::size_t> take_read_option(std::span<const std::string_view> words, ReadingAs reader,
-                                     StreamRead& read) {
+Result<std::size_t> take_read_option(std::string_view command, std::span<const std::string_view> words,
+                                     ReadingAs reader, StreamRead& read) {
   const auto is = [words](std::string_view name, std::size_t values) {
     return words.size() > values && equals_ignore_case(words[0], name);
   };
   if (is("streams", 1)) {
-    if (words.size() % 2 == 0)
-      return Error{
-          "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."};
+    if (words.size() % 2 == 0) return unbalanced_streams(command);
     read.keys = words.subspan(1, words.size() / 2);
     read.ids = words.last(read.keys.size());
     return words.size();
@@ -198,7 +203,7 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
 Result<StreamRead> parse_stream_read(std::span<const std::string_view> args, ReadingAs reader) {
   StreamRead read;
   for (auto words = args.subspan(1); !words.empty();) {
-    const Result<std::size_t> taken = take_read_option(words, reader, read);
+    const Result<std::size_t> taken = take_read_option(args[0], words, reader, read);
     if (!taken) return taken.error();
     words = words.subspan(*taken);
   }

@@ -22,6 +22,14 @@ std::uint64_t payload_version(std::string_view payload) {
   return rdb::little_endian(payload.substr(payload.size() - kFooterBytes, kVersionBytes));
 }
 
+// The oldest version that has the form with which `body` begins.
+std::uint16_t version_for(std::string_view body) {
+  const auto has_form = [body](rdb::Form form) { return body.starts_with(static_cast<char>(form)); };
+  if (has_form(rdb::Form::kStream5)) return rdb::kVersionOfReleasedEntries;
+  if (has_form(rdb::Form::kTimedHash)) return rdb::kVersionOfTimedHashes;
+  return has_form(rdb::Form::kStream3) ? rdb::kVersionOfActiveTimes : rdb::kVersion;
+}
+
 bool is_within(Scope scope, rdb::Form form) {
   return scope == Scope::kAll || (form <= rdb::Form::kStream2 && form != rdb::Form::kHashInZipmap &&
                                   rdb::type_of(form) != Type::kOther);
@@ -81,12 +89,7 @@ void Writer::begin(Type value_type, std::size_t items) {
 }
 
 std::string Writer::finish() && {
-  const bool is_timed = bytes().starts_with(static_cast<char>(rdb::Form::kTimedHash));
-  const bool is_newest = bytes().starts_with(static_cast<char>(rdb::Form::kStream5));
-  little(is_newest  ? rdb::kVersionOfReleasedEntries
-         : is_timed ? rdb::kVersionOfTimedHashes
-                    : rdb::kVersion,
-         kVersionBytes);
+  little(version_for(bytes()), kVersionBytes);
   little(rdb::crc64(bytes()), kChecksumBytes);
   return take();
 }

@@ -9,6 +9,8 @@ namespace ringhold::rdb {
 
 // The version that Ringhold normally writes, which is that of Redis 7.0.
 inline constexpr std::uint16_t kVersion = 10;
+// The version of Redis 7.2. It is used for the payload of a stream whose consumers have active times.
+inline constexpr std::uint16_t kVersionOfActiveTimes = 11;
 // The version of Redis 7.4. It is used for the payload of a hash whose fields can expire.
 inline constexpr std::uint16_t kVersionOfTimedHashes = 12;
 // The version of Redis 8.8. It is used for the payload of a stream that has idempotent producers (XADD IDMP),

@@ -118,10 +118,8 @@ class StreamParser {
 
   void read_consumer(Group& group) {
     group.consumers.push_back({.name = name(sizeof(Consumer)), .seen_at = time()});
-    if (form_ >= Form::kStream3) {
-      in_.skip(sizeof(std::int64_t));
-      stream_.losses.active_times = true;
-    }
+    if (form_ >= Form::kStream3)
+      group.consumers.back().active_at = std::max<std::int64_t>(static_cast<std::int64_t>(in_.little(8)), -1);
     assign_pending(group, group.consumers.size() - 1, in_.length());
   }
 
@@ -214,7 +212,13 @@ Form StreamState::form() const {
   const auto has_released = [](const Group& group) {
     return std::ranges::any_of(group.pending, &Pending::is_released);
   };
-  return producers || std::ranges::any_of(groups, has_released) ? Form::kStream5 : Form::kStream2;
+  // The reader of an older form takes the time at which a consumer was last seen in place of its active time.
+  const auto has_active_time = [](const Group& group) {
+    return std::ranges::any_of(
+        group.consumers, [](const Consumer& one) { return one.active_at && one.active_at != one.seen_at; });
+  };
+  if (producers || std::ranges::any_of(groups, has_released)) return Form::kStream5;
+  return std::ranges::any_of(groups, has_active_time) ? Form::kStream3 : Form::kStream2;
 }
 
 Stream read_stream(Input& in, Form form) {

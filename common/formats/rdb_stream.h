@@ -38,6 +38,8 @@ inline constexpr std::int64_t kEntryHasNodeNames = 2;
 struct Consumer {
   std::string name;
   std::int64_t seen_at = 0;
+  // The time at which it last got a new pending entry, or -1 if it never has. Form::kStream3 and later forms have it.
+  std::optional<std::int64_t> active_at = std::nullopt;
 };
 
 struct Pending {
@@ -99,8 +101,6 @@ struct StreamState {
 
 // Says which information in the input was lost, because a StreamState cannot hold it.
 struct StreamLosses {
-  // True if the times at which consumers were last active have been dropped.
-  bool active_times = false;
   // True if the stated length differs from the number of entries. Redis loads such streams.
   bool wrong_length = false;
 };

@@ -75,11 +75,11 @@ void put_group(Writer& out, const Group& group, Form form) {
   }
   out.length(group.consumers.size());
   for (std::size_t i = 0; i < owned.size(); ++i) {
-    out.text(group.consumers[i].name);
-    out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
-    if (form == Form::kStream5)
-      // The time of the consumer's last activity, which Ringhold does not track separately.
-      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
+    const Consumer& consumer = group.consumers[i];
+    out.text(consumer.name);
+    out.little(static_cast<std::uint64_t>(consumer.seen_at), 8);
+    if (form >= Form::kStream3)
+      out.little(static_cast<std::uint64_t>(consumer.active_at.value_or(consumer.seen_at)), 8);
     out.length(owned[i].size());
     for (const EntryId& id : owned[i]) put_raw_entry_id(out, id);
   }

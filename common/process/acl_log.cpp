@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/acl/limits.h"
+#include "common/resp/double_text.h"
 
 namespace ringhold {
 
@@ -57,7 +58,8 @@ void AclLog::write(ReplyWriter& reply, std::size_t count, UnixMs now) const {
     field("context").bulk(entry.context);
     field("object").bulk(entry.object);
     field("username").bulk(entry.user);
-    field("age-seconds").number(static_cast<double>(now - entry.updated_at) / 1000);
+    field("age-seconds")
+        .number(DoubleText::shortest(static_cast<double>(now - entry.updated_at) / 1000).view());
     field("client-info").bulk(entry.client);
     field("entry-id").integer(entry.id);
     field("timestamp-created").integer(entry.created_at);

@@ -5,6 +5,7 @@
 #include "common/base/limits.h"
 #include "common/process/info_writer.h"
 #include "common/process/memory_figures.h"
+#include "common/resp/double_text.h"
 
 namespace ringhold {
 namespace {
@@ -22,7 +23,7 @@ void integer_field(ReplyWriter& reply, std::string_view name, std::uint64_t valu
 
 void number_field(ReplyWriter& reply, std::string_view name, double value) {
   reply.bulk(name);
-  reply.number(value);
+  reply.number(DoubleText::shortest(value).view());
 }
 
 }  // namespace

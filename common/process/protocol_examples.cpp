@@ -51,7 +51,7 @@ struct Example {
 constexpr Example kExamples[] = {
     {"string", [](ReplyWriter& reply) { reply.bulk("Hello World"); }},
     {"integer", [](ReplyWriter& reply) { reply.integer(12345); }},
-    {"double", [](ReplyWriter& reply) { reply.number(3.141); }},
+    {"double", [](ReplyWriter& reply) { reply.number("3.141"); }},
     {"bignum", [](ReplyWriter& reply) { reply.big_number("1234567999999999999999999999999999999"); }},
     {"null", [](ReplyWriter& reply) { reply.null(); }},
     {"array",

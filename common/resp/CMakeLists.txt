@@ -1,4 +1,4 @@
 ringhold_library(rh_resp
-  SOURCES reply_element.cpp reply_number.cpp reply_parser.cpp reply_writer.cpp request_parser.cpp
+  SOURCES double_text.cpp reply_element.cpp reply_number.cpp reply_parser.cpp reply_writer.cpp request_parser.cpp
           split_arguments.cpp
-  LINKS rh_base fmt::fmt)
+  LINKS rh_base fmt::fmt nlohmann_json::nlohmann_json)

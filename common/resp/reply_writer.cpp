@@ -1,8 +1,6 @@
 #include "common/resp/reply_writer.h"
 
-#include <array>
 #include <charconv>
-#include <cmath>
 
 #include "common/base/check.h"
 #include "common/base/copy_bytes.h"
@@ -36,16 +34,6 @@ char* put_header(char* at, char type, Number number) {
     at = std::to_chars(at, at + kHeaderBytesMax, number).ptr;
   }
   return put_crlf(at);
-}
-
-// The text of a double with 17 significant digits, which is what C's "%.17g" prints, in no locale.
-std::string_view format_double(double value, std::array<char, 40>& storage) {
-  if (std::isnan(value)) return "nan";
-  if (std::isinf(value)) return value > 0 ? "inf" : "-inf";
-  const auto [end, code] =
-      std::to_chars(storage.data(), storage.data() + storage.size(), value, std::chars_format::general, 17);
-  INVARIANT(code == std::errc{});
-  return {storage.data(), static_cast<std::size_t>(end - storage.data())};
 }
 
 }  // namespace
@@ -93,9 +81,7 @@ void ReplyWriter::header(char type, std::size_t count) {
   out_->commit(static_cast<std::size_t>(put_header(begin, type, count) - begin));
 }
 
-void ReplyWriter::number(double value) {
-  std::array<char, 40> storage;
-  const std::string_view text = format_double(value, storage);
+void ReplyWriter::number(std::string_view text) {
   if (!is_resp3()) {
     bulk(text);
     return;
@@ -104,11 +90,6 @@ void ReplyWriter::number(double value) {
   char* const begin = out_->prepare(text.size() + 3);
   *begin = ',';
   out_->commit(static_cast<std::size_t>(put_crlf(put(begin + 1, text)) - begin));
-}
-
-void ReplyWriter::number_text(double value) {
-  std::array<char, 40> storage;
-  bulk(format_double(value, storage));
 }
 
 void ReplyWriter::big_number(std::string_view digits) {

@@ -122,6 +122,10 @@ bool edit_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, cons
       if (!group.has_consumer(consumer)) return false;
       group.set_seen_at(consumer, shifted_time(numbers[1], later));
       return true;
+    case ValueEdit::kConsumerActive:
+      if (!group.has_consumer(consumer)) return false;
+      stream.set_active_at(group, consumer, shifted_active_time(numbers[1], later));
+      return true;
     case ValueEdit::kRemoveConsumer:
       if (group.consumer(edit.value) == nullptr) return false;
       group.remove_consumer(heap, edit.value);

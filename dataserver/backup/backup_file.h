@@ -30,7 +30,8 @@
 namespace ringhold {
 
 inline constexpr std::string_view kBackupMagic = "RINGHOLD";
-inline constexpr std::uint32_t kBackupVersion = 7;
+inline constexpr std::uint32_t kBackupVersion = 8;
+inline constexpr std::uint32_t kBackupVersionActiveTimes = 8;
 inline constexpr std::uint32_t kBackupVersionDocuments = 7;
 inline constexpr std::uint32_t kBackupVersionFieldDeadlines = 6;
 inline constexpr std::uint32_t kBackupVersionStreams = 5;

@@ -149,6 +149,7 @@ void BackupJob::begin_walk() {
   if (store_.values_level() >= kLevelOfStreams) version = kBackupVersionStreams;
   if (store_.timed_hashes() > 0) version = kBackupVersionFieldDeadlines;
   if (store_.values_level() >= kLevelOfJson) version = kBackupVersionDocuments;
+  if (store_.values_level() >= kLevelOfSameResults) version = kBackupVersionActiveTimes;
   static_assert(kValueTypeRows.back().level == kLevelOfJson, "a new type needs a new version of backups");
   writer_.emplace(pending_, version);
   keys_ = set_aside_keys_ = 0;
@@ -188,13 +189,14 @@ BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
 
 UnixMs BackupJob::due_at(const Entry& entry, Database database) const {
   if (held_databases_.has(database)) return 0;
-  if (stopped_slots_.empty() || !entry.may_be_due(point_)) return point_;
+  if (stopped_slots_.empty() || !entry.may_be_due(point_)) return store_.due_by(point_);
   const auto stopped = stopped_slots_.find(slot_of(entry.key(), database));
-  return stopped == stopped_slots_.end() ? point_ : stopped->second;
+  return store_.due_by(stopped == stopped_slots_.end() ? point_ : stopped->second);
 }
 
 bool BackupJob::is_left_out(const Entry& entry, Database database) const {
-  return entry.is_due(point_) && !held_databases_.has(database) && entry.is_due(due_at(entry, database));
+  return entry.is_due(store_.due_by(point_)) && !held_databases_.has(database) &&
+         entry.is_due(due_at(entry, database));
 }
 
 VisitResult BackupJob::write_entry(const Entry& entry, Database database) {

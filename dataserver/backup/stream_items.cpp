@@ -16,6 +16,7 @@ constexpr char kHead = 'h';
 constexpr char kEntry = 'e';
 constexpr char kGroup = 'g';
 constexpr char kConsumer = 'c';
+constexpr char kActiveTime = 'a';
 constexpr char kPending = 'p';
 constexpr char kProducerMarks = 'm';
 constexpr char kProduced = 'i';
@@ -60,6 +61,7 @@ std::string encode_stream_item(const StreamItem& item) {
     case StreamItem::Kind::kGroup:
       return out.id(item.id).number(item.count).end(item.rest);
     case StreamItem::Kind::kConsumer:
+    case StreamItem::Kind::kActiveTime:
       return out.number(item.consumer).number(time).end(item.rest);
     case StreamItem::Kind::kProducerMarks: {
       const auto [seconds, entries_per_producer_max, added, duplicates] = item.producer_marks;
@@ -76,13 +78,13 @@ std::string encode_stream_item(const StreamItem& item) {
 std::optional<StreamItem> decode_stream_item(std::string_view bytes) {
   WireReader in(bytes);
   const auto kind = static_cast<char>(in.u8());
-  if (std::string_view("hegcpmi").find(kind) == std::string_view::npos) return std::nullopt;
+  if (std::string_view("hegcapmi").find(kind) == std::string_view::npos) return std::nullopt;
   StreamItem item{.kind = static_cast<StreamItem::Kind>(kind)};
   if (kind == kProducerMarks) item.producer_marks = {in.varint(), in.varint(), in.varint(), in.varint()};
-  if (kind != kConsumer && kind != kProducerMarks) item.id = read_id(in);
+  if (kind != kConsumer && kind != kActiveTime && kind != kProducerMarks) item.id = read_id(in);
   if (kind == kProduced) item.producer = in.bytes();
   if (kind == kHead) item.max_deleted = read_id(in);
-  if (kind == kConsumer || kind == kPending) {
+  if (kind == kConsumer || kind == kActiveTime || kind == kPending) {
     item.consumer = static_cast<std::uint32_t>(in.varint());
     item.time = static_cast<UnixMs>(in.varint());
   }
@@ -91,10 +93,12 @@ std::optional<StreamItem> decode_stream_item(std::string_view bytes) {
   return in.ok() ? std::optional(item) : std::nullopt;
 }
 
-bool is_of_redis88(std::string_view bytes) {
-  if (!bytes.starts_with(kPending)) return bytes.starts_with(kProducerMarks) || bytes.starts_with(kProduced);
-  const std::optional<StreamItem> item = decode_stream_item(bytes);
-  return item && item->consumer == PendingEntry::kReleased;
+ReleaseLevel level_of_stream_item(std::string_view bytes) {
+  if (bytes.starts_with(kActiveTime)) return kLevelOfSameResults;
+  if (bytes.starts_with(kProducerMarks) || bytes.starts_with(kProduced)) return kLevelOfRedis88;
+  const std::optional<StreamItem> item =
+      bytes.starts_with(kPending) ? decode_stream_item(bytes) : std::nullopt;
+  return item && item->consumer == PendingEntry::kReleased ? kLevelOfRedis88 : kFirstLevel;
 }
 
 // --- out ---
@@ -108,13 +112,20 @@ StreamReader::StreamReader(StreamValue& stream, std::size_t& held)
     std::vector<std::string>& heads = add_part(kPending, group->pending(), held).heads;
     heads.push_back(
         ItemWriter(kGroup).id(group->last).number(static_cast<std::uint64_t>(group->read + 1)).end(name));
-    std::map<std::uint32_t, std::string> consumers;
-    for (const auto& [consumer, about] : group->consumers())
-      consumers[about.number] = ItemWriter(kConsumer)
-                                    .number(about.number)
-                                    .number(static_cast<std::uint64_t>(about.seen_at))
-                                    .end(consumer);
-    for (auto& [number, item] : consumers) heads.push_back(std::move(item));
+    std::map<std::uint32_t, const StreamGroup::Consumers::value_type*> consumers;
+    for (const auto& consumer : group->consumers()) consumers[consumer.second.number] = &consumer;
+    for (const auto& [number, consumer] : consumers) {
+      const StreamConsumer& about = consumer->second;
+      heads.push_back(ItemWriter(kConsumer)
+                          .number(number)
+                          .number(static_cast<std::uint64_t>(about.seen_at))
+                          .end(consumer->first));
+      if (about.active_at)
+        heads.push_back(ItemWriter(kActiveTime)
+                            .number(number)
+                            .number(static_cast<std::uint64_t>(*about.active_at))
+                            .end());
+    }
   }
   if (const StreamProducers* producers = stream.producers()) {
     std::vector<std::string>& heads = parts_.emplace_back().heads;
@@ -178,14 +189,20 @@ UnixMs shifted_time(std::uint64_t time, UnixMs later) {
   return std::max<UnixMs>(static_cast<UnixMs>(time + static_cast<std::uint64_t>(later)), 0);
 }
 
+UnixMs shifted_active_time(std::uint64_t time, UnixMs later) {
+  return static_cast<UnixMs>(time) < 0 ? StreamConsumer::kNeverActive : shifted_time(time, later);
+}
+
 void shift_stream_times(std::vector<std::string>& items, UnixMs later) {
   for (std::string& item : items) {
-    if (!item.starts_with(kConsumer) && !item.starts_with(kPending)) continue;
+    if (!item.starts_with(kConsumer) && !item.starts_with(kActiveTime) && !item.starts_with(kPending))
+      continue;
     WireReader in(std::string_view(item).substr(1));
     ItemWriter out(item.front());
     if (item.front() == kPending) out.id(read_id(in));
     out.number(in.varint());
-    out.number(static_cast<std::uint64_t>(shifted_time(in.varint(), later)));
+    const auto shifted = item.front() == kActiveTime ? shifted_active_time : shifted_time;
+    out.number(static_cast<std::uint64_t>(shifted(in.varint(), later)));
     if (in.ok()) item = out.end(in.rest());
   }
 }
@@ -212,6 +229,8 @@ class ItemTaker {
         return take_group(in);
       case kConsumer:
         return take_consumer(in);
+      case kActiveTime:
+        return take_active_time(in);
       case kPending:
         return take_pending(in);
       default:
@@ -261,6 +280,14 @@ class ItemTaker {
     const auto number = static_cast<std::uint32_t>(in.varint());
     const auto seen_at = static_cast<UnixMs>(in.varint());
     return in.ok() && group_ != nullptr && group_->add_consumer(heap_, in.rest(), seen_at, number) != nullptr;
+  }
+
+  bool take_active_time(WireReader& in) {
+    const auto number = static_cast<std::uint32_t>(in.varint());
+    const UnixMs time = std::max(static_cast<UnixMs>(in.varint()), StreamConsumer::kNeverActive);
+    if (!in.done() || group_ == nullptr || !group_->has_consumer(number)) return false;
+    stream_.set_active_at(*group_, number, time);
+    return true;
   }
 
   bool take_pending(WireReader& in) {

@@ -4,11 +4,12 @@
 //   e  ID | fields (StreamFields)                                           each entry, ascending
 //   g  last ID given out | entries read up to there + 1, 0: not known | name      each group, by name
 //   c  number | seen at, ms | name                                          each of its consumers, by number
+//   a  number | active at, ms; 2^64 - 1: never                              after a consumer that has this time
 //   p  ID | consumer's number | delivered at, ms | deliveries               each of its pending entries
 //   m  seconds | most of one producer | IDs ever added | duplicates         once, if it has producers
 //   i  ID | length of the producer's name | that name | idempotent ID       each entry that they have added
 //
-// From version 7 on there are `m` and `i`, and a released entry has the consumer 0.
+// From version 7 on there are `m` and `i`, and a released entry has the consumer 0. Version 8 adds `a`.
 #pragma once
 
 #include <cstddef>
@@ -33,16 +34,17 @@ struct StreamItem {
     kEntry = 'e',
     kGroup = 'g',
     kConsumer = 'c',
+    kActiveTime = 'a',
     kPending = 'p',
     kProducerMarks = 'm',
     kProduced = 'i'
   };
   Kind kind = Kind::kHead;
-  StreamId id = {};            // of all but a consumer and the marks of producers
+  StreamId id = {};            // of all but the items of a consumer and the marks of producers
   StreamId max_deleted = {};   // of the head
   std::uint64_t count = 0;     // entries ever added; entries read + 1; deliveries
   std::uint32_t consumer = 0;  // its number
-  UnixMs time = 0;             // seen at; delivered at
+  UnixMs time = 0;             // seen at; active at; delivered at
   std::string_view rest = {};  // fields, or a name
   std::string_view producer = {};
   ProducerMarks producer_marks = {};
@@ -51,8 +53,8 @@ std::string encode_stream_item(const StreamItem& item);
 // Nullopt if it is malformed. `rest` is a view into `bytes`.
 std::optional<StreamItem> decode_stream_item(std::string_view bytes);
 
-// Whether releases below kLevelOfRedis88 cannot read the item.
-bool is_of_redis88(std::string_view bytes);
+// The level that a release needs for the item, beyond that of streams as such.
+ReleaseLevel level_of_stream_item(std::string_view bytes);
 
 // Reads the items one after the other, as they were when the reader was created.
 class StreamReader final : public SlowReader {
@@ -79,6 +81,8 @@ class StreamReader final : public SlowReader {
 
 // A time of a consumer or a pending entry, on a clock that is `later` ms ahead.
 UnixMs shifted_time(std::uint64_t time, UnixMs later);
+// The same for a time that may be StreamConsumer::kNeverActive.
+UnixMs shifted_active_time(std::uint64_t time, UnixMs later);
 // Shifts all such times in these items.
 void shift_stream_times(std::vector<std::string>& items, UnixMs later);
 

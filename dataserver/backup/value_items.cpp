@@ -163,8 +163,11 @@ Result<void> add_document(Store& store, std::string_view key, const std::vector<
 }  // namespace
 
 ValueNeeds needs_of(ItemForm form, std::span<const std::string_view> items) {
-  const bool is_newer = form.type == ValueType::kStream && std::ranges::any_of(items, is_of_redis88);
-  return {form, is_newer ? kLevelOfRedis88 : kFirstLevel};
+  ReleaseLevel level = kFirstLevel;
+  if (form.type == ValueType::kStream) {
+    for (const std::string_view item : items) level = std::max(level, level_of_stream_item(item));
+  }
+  return {form, level};
 }
 
 ValueNeeds needs_of(const Entry& entry) {

@@ -81,6 +81,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   client.is_one_shot = command.is_take_turn || command.offer == OfferMode::kLook;
   client.owes_first_answer = command.offer.has_value();
   client.is_unannounced = held.is_unannounced;
+  client.no_touch = held.no_touch;
   if (command.is_take_turn) {
     queues_.wake(id);
   } else if (command.offer && row.is_write()) {
@@ -89,7 +90,9 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   } else {
     client.runs_as_sent = queues_.queues_of(id).empty() || must_follow_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
-                          reads_pending_entries(id) || !error_instead_of_wait(id, row, command.args).empty();
+                          reads_pending_entries(id) ||
+                          creates_consumer(store_, command, held.database, shard_.log_time()) ||
+                          !error_instead_of_wait(id, row, command.args).empty();
     if (!client.runs_as_sent) record_read_attempt(store_, command, held.database, shard_.log_time());
     if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_claimable(id) == 0) {
       queues_.wake(id);
@@ -329,7 +332,7 @@ void BlockedClients::serve_consumer_group(const QueueName& name) {
   const bool leads = shard_.leads();
   while (!queues_.waiting(name).empty()) {
     const Id id = queues_.waiting(name).begin()->first.second;
-    leads ? finish(id, ReplyStatus::kDone, error) : finish(id, ReplyStatus::kNotLeader, {});
+    leads ? finish(id, ReplyStatus::kDone, encode_error(error)) : finish(id, ReplyStatus::kNotLeader, {});
   }
 }
 
@@ -492,7 +495,12 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   if (++executing_count_ == 1) observe_store();
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
-  Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
+  Call call{.row = &row,
+            .args = args,
+            .database = database,
+            .resp = client.resp,
+            .no_touch = client.no_touch,
+            .sender = client.sender};
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
     return finish_wakeup(id, CommandEnd::kDone, encode_error(found.error().message));
   if (!client.reads_by_log && dispatcher_.may_run_now(call)) {

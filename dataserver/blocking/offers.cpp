@@ -35,7 +35,8 @@ void BlockedClients::Offers::begin(Id id, const WaitingCommand& command) {
   // uncommitted writes, only the pop itself can tell whether there is an element.
   const bool may_find =
       client.is_one_shot && (blocked_.count_elements(name) > 0 || shard_.batch_ahead() != 0);
-  if (may_find || blocked_.reads_pending_entries(id) || blocked_.ms_until_claimable(id) == 0)
+  if (may_find || blocked_.reads_pending_entries(id) || blocked_.ms_until_claimable(id) == 0 ||
+      creates_consumer(blocked_.store_, command, client.database, shard_.log_time()))
     return queues_.wake(id);
   if (client.is_one_shot) return blocked_.finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   blocked_.serve_queue(name);

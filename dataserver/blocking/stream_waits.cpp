@@ -6,6 +6,7 @@
 #include "cluster/peer/messages.h"
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
+#include "common/command/error_text.h"
 #include "common/command/offers.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/stream_options.h"
@@ -21,6 +22,20 @@ StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
   return place && place.entry->type() == ValueType::kStream
              ? static_cast<StreamValue*>(place.entry->collection())
              : nullptr;
+}
+
+// If the command is an XREADGROUP, calls visit(group, consumer's name) for each of its streams that has the group.
+template <typename Visit>
+void for_each_group_read(Store& store, const WaitingCommand& command, Database database, UnixMs now,
+                         Visit&& visit) {
+  if (command.row->id != CommandId::kXreadgroupWait) return;
+  const Result<StreamRead> read = parse_stream_read(command.args, ReadingAs::kConsumer);
+  if (!read) return;
+  for (const std::string_view key : read->keys) {
+    StreamValue* stream = stream_at(store, store.hash(key, database), now);
+    if (StreamGroup* group = stream != nullptr ? stream->group(*read->group) : nullptr)
+      visit(*group, read->consumer);
+  }
 }
 
 // Returns true if the command cannot remove entries. A field that is named like a trimming option wrongly
@@ -78,14 +93,18 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
 }
 
 void record_read_attempt(Store& store, const WaitingCommand& command, Database database, UnixMs now) {
-  if (command.row->id != CommandId::kXreadgroupWait) return;
-  const Result<StreamRead> read = parse_stream_read(command.args, ReadingAs::kConsumer);
-  if (!read) return;
-  for (const std::string_view key : read->keys) {
-    StreamValue* stream = stream_at(store, store.hash(key, database), now);
-    if (StreamGroup* group = stream != nullptr ? stream->group(*read->group) : nullptr)
-      group->record_attempt(read->consumer, now);
-  }
+  for_each_group_read(store, command, database, now, [now](StreamGroup& group, std::string_view consumer) {
+    group.record_attempt(consumer, now);
+  });
+}
+
+bool creates_consumer(Store& store, const WaitingCommand& command, Database database, UnixMs now) {
+  bool is_missing = false;
+  for_each_group_read(store, command, database, now,
+                      [&](const StreamGroup& group, std::string_view consumer) {
+                        is_missing = is_missing || group.consumer(consumer) == nullptr;
+                      });
+  return is_missing && store.level() >= kLevelOfSameResults;
 }
 
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
@@ -95,10 +114,9 @@ std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& af
 
 GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now) {
   const StreamValue* stream = stream_at(store, key, now);
-  if (stream == nullptr) return {0, "-UNBLOCKED the stream key no longer exists\r\n"};
-  const StreamGroup* found = stream->group(group);
-  if (found == nullptr)
-    return {0, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"};
+  if (stream == nullptr && store.find(key, now, Use::kInspect)) return {0, std::string(errors::kWrongType)};
+  const StreamGroup* found = stream != nullptr ? stream->group(group) : nullptr;
+  if (found == nullptr) return {0, no_group_to_read_error(key.bytes, group)};
   return {stream->size() - stream->entries().count_through(found->last), {}, found->released() > 0};
 }
 

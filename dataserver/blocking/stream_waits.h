@@ -33,6 +33,9 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
 // reaches its handler.
 void record_read_attempt(Store& store, const WaitingCommand& command, Database database, UnixMs now);
 
+// Returns true if the command is an XREADGROUP that creates its consumer, so that it must run before it waits.
+bool creates_consumer(Store& store, const WaitingCommand& command, Database database, UnixMs now);
+
 // For each stream with waiting clients, the number of new entries that are on their way through the log.
 using IncomingEntries = std::map<NamedKey, std::size_t>;
 // Returns true if the command may remove entries from one of `streams`, or deliver them to a group.
@@ -42,7 +45,7 @@ bool may_remove_entries(const Call& call, const IncomingEntries& streams);
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now);
 struct GroupBacklog {
   std::size_t entries = 0;
-  std::string_view error;  // The reply for waiting clients if the group no longer exists.
+  std::string error;  // What XREADGROUP answers if the group no longer exists.
   bool has_released = false;
 };
 GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now);

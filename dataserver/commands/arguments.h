@@ -25,6 +25,8 @@ inline constexpr std::string_view kNoSuchKey = "ERR no such key";
 inline constexpr std::string_view kSameObject = "ERR source and destination objects are the same";
 inline constexpr std::string_view kNotInt32 =
     "ERR value is out of range, value must between -2147483648 and 2147483647";
+inline constexpr std::string_view kNotNegatable =
+    "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
 inline constexpr std::string_view kNegativeCount = "ERR value is out of range, must be positive";
 inline constexpr std::string_view kDbIndex = "ERR DB index is out of range";
 
@@ -95,6 +97,10 @@ inline bool takes_newest_options(const CommandContext& context) {
 // Whether results are those of Redis 7.4 where earlier levels had those of another version.
 inline bool has_redis74_results(const CommandContext& context) {
   return context.store.level() >= kLevelOfRedis74Results;
+}
+// The same for the results that followed Redis 7.0 below kLevelOfSameResults.
+inline bool has_same_results(const CommandContext& context) {
+  return context.store.level() >= kLevelOfSameResults;
 }
 
 }  // namespace ringhold

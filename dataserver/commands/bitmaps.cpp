@@ -43,33 +43,38 @@ std::optional<BitRange> bits_between(std::int64_t first, std::int64_t last, Unit
   return BitRange{static_cast<std::uint64_t>(first) * 8, static_cast<std::uint64_t>(last) * 8 + 7};
 }
 
-void count_between(CommandContext& context, std::string_view bytes) {
+// The part of a string that BITCOUNT or BITPOS looks at. Negative positions count from the end.
+struct BitPositions {
+  std::int64_t first = 0;
+  std::optional<std::int64_t> last;
+  Unit unit = Unit::kBytes;
+
+  std::optional<BitRange> in(std::string_view bytes) const {
+    return bits_between(first, last.value_or(-1), unit, bytes.size());
+  }
+};
+
+// [start end [BYTE | BIT]]. Empty after replying with an error.
+std::optional<BitPositions> positions_to_count(CommandContext& context) {
+  if (context.args.size() == 2) return BitPositions();
+  if (context.args.size() == 3 || context.args.size() > 5) return refuse(context, errors::kSyntax);
   const auto ends = integer_pair(context, 2);
-  if (!ends) return;
-  const auto [first, last] = *ends;
-  if (first < 0 && last < 0 && first > last) return context.reply.integer(0);
-  const auto unit = unit_argument(context, 4);
-  if (!unit) return;
-  const auto range = bits_between(first, last, *unit, bytes.size());
-  context.reply.integer(range ? static_cast<std::int64_t>(bitmaps::count_ones(bytes, *range)) : 0);
+  const auto unit = ends ? unit_argument(context, 4) : std::nullopt;
+  if (!unit) return std::nullopt;
+  return BitPositions{ends->first, ends->second, *unit};
 }
 
-void find_between(CommandContext& context, std::string_view bytes, bool bit) {
+// [start [end [BYTE | BIT]]]. Empty after replying with an error.
+std::optional<BitPositions> positions_to_search(CommandContext& context) {
   const auto& args = context.args;
-  if (args.size() > 6) return context.reply.error(errors::kSyntax);
+  if (args.size() > 6) return refuse(context, errors::kSyntax);
   const auto first = args.size() > 3 ? integer_argument(context, args[3]) : 0;
-  if (!first) return;
-  const auto unit = unit_argument(context, 5);
-  if (!unit) return;
-  const bool has_end = args.size() > 4;
-  const auto last = has_end ? integer_argument(context, args[4]) : -1;
-  if (!last) return;
-  const auto range = bits_between(*first, *last, *unit, bytes.size());
-  if (!range) return context.reply.integer(-1);
-  const auto found = bitmaps::find_bit(bytes, bit, *range);
-  if (found) return context.reply.integer(static_cast<std::int64_t>(*found));
-  // Where no end is given, zeros follow the string.
-  context.reply.integer(bit || has_end ? -1 : static_cast<std::int64_t>(bytes.size() * 8));
+  const auto unit = first ? unit_argument(context, 5) : std::nullopt;
+  if (!unit) return std::nullopt;
+  if (args.size() <= 4) return BitPositions{*first, std::nullopt, *unit};
+  const auto last = integer_argument(context, args[4]);
+  if (!last) return std::nullopt;
+  return BitPositions{*first, last, *unit};
 }
 
 // Nullopt after replying with an error.
@@ -101,27 +106,34 @@ void getbit(CommandContext& context) {
   context.reply.integer(bitmaps::bit_at(found.value, *offset) ? 1 : 0);
 }
 
-// For a missing key, the other arguments do not matter.
 void bitcount(CommandContext& context) {
+  const auto positions = positions_to_count(context);
+  if (!positions) return;
   IntText scratch;
   const auto found = strings::get(context.store, context.args[1], context.now, scratch);
   if (found.status == Status::kWrongType) return reply_error(context, found.status);
-  if (found.status == Status::kMissing) return context.reply.integer(0);
-  if (context.args.size() == 4 || context.args.size() == 5) return count_between(context, found.value);
-  if (context.args.size() != 2) return context.reply.error(errors::kSyntax);
-  const auto all = bits_between(0, -1, Unit::kBytes, found.value.size());
-  context.reply.integer(all ? static_cast<std::int64_t>(bitmaps::count_ones(found.value, *all)) : 0);
+  const bool is_reversed = positions->first < 0 && positions->first > positions->last.value_or(-1);
+  const auto range = is_reversed ? std::nullopt : positions->in(found.value);
+  context.reply.integer(range ? static_cast<std::int64_t>(bitmaps::count_ones(found.value, *range)) : 0);
 }
 
 void bitpos(CommandContext& context) {
   const auto bit = integer_argument(context, context.args[2]);
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return context.reply.error("ERR The bit argument must be 1 or 0.");
+  const auto positions = positions_to_search(context);
+  if (!positions) return;
   IntText scratch;
   const auto found = strings::get(context.store, context.args[1], context.now, scratch);
   if (found.status == Status::kWrongType) return reply_error(context, found.status);
   if (found.status == Status::kMissing) return context.reply.integer(*bit == 1 ? -1 : 0);
-  find_between(context, found.value, *bit == 1);
+  const auto range = positions->in(found.value);
+  if (!range) return context.reply.integer(-1);
+  if (const auto at = bitmaps::find_bit(found.value, *bit == 1, *range))
+    return context.reply.integer(static_cast<std::int64_t>(*at));
+  // Where no end is given, zeros follow the string.
+  context.reply.integer(*bit == 1 || positions->last ? -1
+                                                     : static_cast<std::int64_t>(found.value.size() * 8));
 }
 
 void bitop(CommandContext& context) {

@@ -22,7 +22,7 @@ rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
   std::map<std::uint32_t, std::size_t> indexes;
   for (const auto& [consumer_name, consumer] : group.consumers()) {
     indexes[consumer.number] = dumped.consumers.size();
-    dumped.consumers.push_back({consumer_name, consumer.seen_at});
+    dumped.consumers.push_back({consumer_name, consumer.seen_at, consumer.active_at});
   }
   group.pending().walk(0, ListEnd::kBack, [&](const ItemById& item) {
     const PendingEntry entry = StreamGroup::read_pending(item);
@@ -34,14 +34,17 @@ rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
   return dumped;
 }
 
-void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& stream) {
+void restore_group(const rdb::Group& dumped, ReleaseLevel level, CountedHeap& heap, StreamValue& stream) {
   StreamGroup& group = *stream.add_group(heap, dumped.name);
   group.last = restored_id(dumped.last);
   group.read = dumped.entries_read;
   std::vector<std::uint32_t> numbers;
   numbers.reserve(dumped.consumers.size());
-  for (const rdb::Consumer& consumer : dumped.consumers)
+  for (const rdb::Consumer& consumer : dumped.consumers) {
     numbers.push_back(group.add_consumer(heap, consumer.name, consumer.seen_at).number);
+    if (level >= kLevelOfSameResults)
+      stream.set_active_at(group, numbers.back(), consumer.active_at.value_or(consumer.seen_at));
+  }
   for (const rdb::Pending& entry : dumped.pending) {
     const std::uint32_t number = entry.is_released() ? PendingEntry::kReleased : numbers[entry.consumer];
     stream.put_pending(heap, group, {restored_id(entry.id), number, entry.delivered_at, entry.deliveries});
@@ -118,7 +121,7 @@ std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, st
 void restore_stream(const rdb::Stream& stream, Store& store, std::string_view key, UnixMs now) {
   streams::Stream restored(store, key, now, Use::kWrite);
   restored.create();
-  restored.edit([&stream](CountedHeap& heap, StreamValue& value) {
+  restored.edit([&](CountedHeap& heap, StreamValue& value) {
     value.marks = {.last = restored_id(stream.last),
                    .max_deleted = restored_id(stream.max_deleted),
                    .added = stream.added};
@@ -129,7 +132,7 @@ void restore_stream(const rdb::Stream& stream, Store& store, std::string_view ke
       value.add(heap, {restored_id(id), encoded.view()});
       return true;
     });
-    for (const rdb::Group& group : stream.groups) restore_group(group, heap, value);
+    for (const rdb::Group& group : stream.groups) restore_group(group, store.level(), heap, value);
     if (stream.producers) restore_producers(*stream.producers, heap, value);
   });
   restored.tell_waiting();

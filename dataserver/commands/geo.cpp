@@ -20,9 +20,7 @@ void reply_position(CommandContext& context, const geo::Position& position) {
   std::array<char, kTextBytes> storage;
   context.reply.array(2);
   for (const double degrees : {position.longitude, position.latitude}) {
-    const std::string_view text = format_long_double(degrees, storage);
-    context.reply.version() == RespVersion::k3 ? context.reply.raw(fmt::format(",{}\r\n", text))
-                                               : context.reply.bulk(text);
+    context.reply.number(format_long_double(degrees, storage));
   }
 }
 

@@ -86,6 +86,8 @@ void ltrim(CommandContext& context) {
   const RankRange range = RankRange::between(ends->first, ends->second, list.size());
   // Redis reports it even if nothing is removed.
   if (!list.empty()) tell_key_event(context, "ltrim", KeyEventClass::kList, context.args[1]);
+  if (!list.empty() && range.count == list.size())
+    context.store.count_for_watch(context.store.hash(context.args[1]));
   list.drop(ListEnd::kBack, list.size() - range.first - range.count);
   list.drop(ListEnd::kFront, range.count == 0 ? list.size() : range.first);
   context.reply.ok();
@@ -122,6 +124,7 @@ void linsert(CommandContext& context) {
 void lrem(CommandContext& context) {
   const auto count = integer_argument(context, context.args[2]);
   if (!count) return;
+  if (*count == INT64_MIN && has_same_results(context)) return context.reply.error(errors::kNotNegatable);
   List list(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, list)) return;
   // Without its sign; 0 means all.

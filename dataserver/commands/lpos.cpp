@@ -22,6 +22,7 @@ struct PositionSearch {
 bool parse_rank(CommandContext& context, std::string_view text, PositionSearch& search) {
   const auto rank = integer_argument(context, text);
   if (!rank) return false;
+  if (*rank == INT64_MIN) return fail(context, errors::kNotNegatable);
   if (*rank == 0) {
     return fail(
         context,
@@ -29,8 +30,7 @@ bool parse_rank(CommandContext& context, std::string_view text, PositionSearch& 
         "to start from the end of the list");
   }
   search.from = *rank < 0 ? ListEnd::kBack : ListEnd::kFront;
-  search.rank = static_cast<std::uint64_t>(*rank);
-  if (*rank < 0) search.rank = std::uint64_t{0} - search.rank;
+  search.rank = static_cast<std::uint64_t>(*rank < 0 ? -*rank : *rank);
   return true;
 }
 

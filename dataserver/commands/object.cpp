@@ -6,23 +6,43 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/listpack_size.h"
 #include "dataserver/store/types/set/set_members.h"
 
 namespace ringhold::handlers {
 
 namespace {
 
+// Redis keeps a list in one listpack until it outgrows that, and again once it has shrunk to half the limit.
+bool is_one_listpack(const Entry& list, const EncodingLimits& limits) {
+  const std::size_t bytes_max = list.is_packed() ? limits.list_bytes : limits.list_bytes / 2;
+  std::size_t bytes = listpack::kFrameBytes;
+  const auto add = [&](const StringValue& item) {
+    bytes += item.is_integer() ? listpack::item_bytes(item.integer()) : listpack::item_bytes(item.bytes());
+    return bytes <= bytes_max;
+  };
+  if (list.is_packed()) {
+    const PackedItems items = Packed(list.packed()).items();
+    for (std::size_t at = 0; at < items.size() && add(items.at(at));) at = items.next(at);
+  } else {
+    static_cast<const ChunkedList*>(list.collection())->walk(0, ListEnd::kBack, add);
+  }
+  return bytes <= bytes_max;
+}
+
 // Redis's names, by Redis's rules: clients and tests know that a short string is "embstr".
-std::string_view encoding_name(const Entry& entry) {
+std::string_view encoding_name(const Entry& entry, const EncodingLimits& limits) {
   constexpr std::size_t kEmbeddedBytesMax = 44;
   switch (entry.type()) {
     case ValueType::kString:
       if (entry.payload() == Payload::kInt) return "int";
       return entry.was_grown() || entry.text_size() > kEmbeddedBytesMax ? "raw" : "embstr";
     case ValueType::kList:
-      return "quicklist";
+      return is_one_listpack(entry, limits) ? "listpack" : "quicklist";
     case ValueType::kSet:
-      return SetMembers::form_of(entry) == SetMembers::Form::kIntegers ? "intset" : "hashtable";
+      if (!entry.is_packed()) return "hashtable";
+      return SetMembers::form_of(entry) == SetMembers::Form::kIntegers ? "intset" : "listpack";
     case ValueType::kZset:
       return entry.is_packed() ? "listpack" : "skiplist";
     case ValueType::kHash:
@@ -64,7 +84,8 @@ void memory_usage(CommandContext& context) {
 }
 
 void object_encoding(CommandContext& context) {
-  if (const Entry* entry = entry_or_reply_null(context)) context.reply.bulk(encoding_name(*entry));
+  if (const Entry* entry = entry_or_reply_null(context))
+    context.reply.bulk(encoding_name(*entry, context.store.options().encoding));
 }
 
 void reply_not_tracked(CommandContext& context, std::string_view why) {

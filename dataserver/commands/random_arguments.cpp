@@ -18,11 +18,7 @@ std::optional<RandomArguments> random_arguments(CommandContext& context, std::st
   const auto count = integer_argument(context, args[2]);
   if (!count) return std::nullopt;
   const bool with_values = args.size() == 4 && equals_ignore_case(args[3], with_word);
-  if (*count < -kCountMax) {
-    return refuse(
-        context,
-        "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807");
-  }
+  if (*count < -kCountMax) return refuse(context, errors::kNotNegatable);
   if (args.size() > 3 && !with_values) return refuse(context, errors::kSyntax);
   if (with_values && (*count < -kCountMax / 2 || *count > kCountMax / 2))
     return refuse(context, "ERR value is out of range");

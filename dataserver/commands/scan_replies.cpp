@@ -1,24 +1,24 @@
 #include "dataserver/commands/scan_replies.h"
 
-#include <cctype>
 #include <cerrno>
 #include <cstdlib>
 #include <string>
 #include <vector>
 
+#include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/store/types/member_scan.h"
 
 namespace ringhold {
 
-// Redis parses cursors with strtoul, so a leading sign is allowed, and an empty string means 0.
+// Redis refuses a plain negative number, and leaves other texts to strtoull, which allows leading blanks and a sign.
 std::optional<std::uint64_t> cursor_argument(CommandContext& context, std::string_view text) {
-  const bool blank = !text.empty() && std::isspace(static_cast<unsigned char>(text.front())) != 0;
   const std::string terminated(text);
   char* end = nullptr;
   errno = 0;
   const auto cursor = std::strtoull(terminated.c_str(), &end, 10);
-  if (!blank && *end == '\0' && errno != ERANGE) return cursor;
+  const bool is_negative = parse_int64(terminated.c_str()).value_or(0) < 0;
+  if (!is_negative && end != terminated.c_str() && *end == '\0' && errno != ERANGE) return cursor;
   return refuse(context, "ERR invalid cursor");
 }
 

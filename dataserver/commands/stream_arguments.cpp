@@ -4,6 +4,7 @@
 
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 
 namespace ringhold {
 
@@ -25,6 +26,20 @@ std::optional<StreamId> bound_argument(CommandContext& context, std::string_view
 }
 
 }  // namespace
+
+const StreamConsumer& consumer_to_serve(CommandContext& context, CountedHeap& heap, StreamValue& stream,
+                                        StreamGroup& group, std::string_view key, std::string_view name) {
+  if (const StreamConsumer* consumer = group.consumer(name)) return *consumer;
+  tell_key_event(context, "xgroup-createconsumer", KeyEventClass::kStream, key);
+  return add_idle_consumer(context, heap, stream, group, name);
+}
+
+const StreamConsumer& add_idle_consumer(const CommandContext& context, CountedHeap& heap, StreamValue& stream,
+                                        StreamGroup& group, std::string_view name) {
+  const StreamConsumer& consumer = group.add_consumer(heap, name, context.now);
+  if (has_same_results(context)) stream.set_active_at(group, consumer.number, StreamConsumer::kNeverActive);
+  return consumer;
+}
 
 std::optional<StreamId> parse_stream_bound(std::string_view text, std::uint64_t number) {
   if (text == "-") return StreamId();

@@ -19,6 +19,13 @@ inline std::uint64_t delivered_again(const CommandContext& context, std::uint64_
   return deliveries + (deliveries == INT64_MAX && takes_newest_options(context) ? 0 : 1);
 }
 
+// The consumer of a read or a claim. If the group does not have it yet, it is added, with its keyspace notification.
+const StreamConsumer& consumer_to_serve(CommandContext& context, CountedHeap& heap, StreamValue& stream,
+                                        StreamGroup& group, std::string_view key, std::string_view name);
+// Precondition: the group has no consumer of that name.
+const StreamConsumer& add_idle_consumer(const CommandContext& context, CountedHeap& heap, StreamValue& stream,
+                                        StreamGroup& group, std::string_view name);
+
 // As parse_stream_id, but also - for the smallest possible ID and + for the largest.
 std::optional<StreamId> parse_stream_bound(std::string_view text, std::uint64_t number = 0);
 // Nullopt after replying that it is not an ID.

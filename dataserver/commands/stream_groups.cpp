@@ -110,7 +110,9 @@ void xgroup_createconsumer(CommandContext& context) {
   StreamGroup* group = group_argument(context, stream);
   if (group == nullptr) return;
   if (group->consumer(args[4]) != nullptr) return context.reply.integer(0);
-  stream.edit([&](CountedHeap& heap, StreamValue&) { group->add_consumer(heap, args[4], context.now); });
+  stream.edit([&](CountedHeap& heap, StreamValue& value) {
+    add_idle_consumer(context, heap, value, *group, args[4]);
+  });
   context.reply.integer(1);
 }
 

@@ -103,9 +103,10 @@ void reply_whole_group(CommandContext& context, const StreamValue& stream, const
   context.reply.array(group.consumers().size());
   for (const auto& [consumer, about] : group.consumers()) {
     if (context.reply.is_beyond_end()) return;
-    context.reply.map(4);
+    context.reply.map(has_same_results(context) ? 5 : 4);
     reply_field(context, "name", consumer);
     reply_field(context, "seen-time", about.seen_at);
+    if (has_same_results(context)) reply_field(context, "active-time", about.last_active());
     reply_field(context, "pel-count", about.pending.size());
     context.reply.bulk("pending");
     const std::vector<StreamId> ids = ids_of(about.pending, 0, limit > 0 ? limit : about.pending.size());
@@ -152,10 +153,15 @@ void xinfo_consumers(CommandContext& context) {
   if (group == nullptr) return reply_no_such_group(context, context.args[2], context.args[3]);
   context.reply.array(group->consumers().size());
   for (const auto& [name, consumer] : group->consumers()) {
-    context.reply.map(3);
+    context.reply.map(has_same_results(context) ? 4 : 3);
     reply_field(context, "name", name);
     reply_field(context, "pending", consumer.pending.size());
     reply_field(context, "idle", std::max<std::int64_t>(context.now - consumer.seen_at, 0));
+    if (!has_same_results(context)) continue;
+    const UnixMs active = consumer.last_active();
+    reply_field(
+        context, "inactive",
+        active == StreamConsumer::kNeverActive ? -1 : std::max<std::int64_t>(context.now - active, 0));
   }
 }
 

@@ -11,7 +11,6 @@
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
@@ -133,9 +132,10 @@ struct ClaimOptions {
 // The group, its consumer and the reply of one command that claims entries.
 class Claim {
  public:
-  Claim(CommandContext& context, const ClaimOptions& options, CountedHeap& heap, const StreamValue& stream,
+  Claim(CommandContext& context, const ClaimOptions& options, CountedHeap& heap, StreamValue& stream,
         StreamGroup& group)
       : context_(context), options_(options), heap_(heap), stream_(stream), group_(group) {
+    if (has_same_results(context)) consumer();
     group.record_attempt(context.args[3], context.now);
   }
 
@@ -148,14 +148,10 @@ class Claim {
   // None: it has been with its consumer for too short a time. It is of `had`.
   bool take(const StreamId& id, const std::optional<PendingEntry>& had) {
     if (had && !had->is_idle_for(options_.idle_min, context_.now)) return false;
-    const StreamConsumer* consumer = group_.consumer(context_.args[3]);
-    if (consumer == nullptr) {
-      consumer = &group_.add_consumer(heap_, context_.args[3], context_.now);
-      tell_key_event(context_, "xgroup-createconsumer", KeyEventClass::kStream, context_.args[1]);
-    }
-    group_.set_seen_at(consumer->number, context_.now);
     PendingEntry entry = had ? *had : PendingEntry{.id = id};
-    entry.consumer = consumer->number;
+    entry.consumer = consumer().number;
+    group_.set_seen_at(entry.consumer, context_.now);
+    if (has_same_results(context_)) stream_.set_active_at(group_, entry.consumer, context_.now);
     const UnixMs given = options_.delivered_at.value_or(context_.now);
     entry.delivered_at = given < 0 || given > context_.now ? context_.now : given;
     if (options_.deliveries) {
@@ -177,10 +173,14 @@ class Claim {
   }
 
  private:
+  const StreamConsumer& consumer() {
+    return consumer_to_serve(context_, heap_, stream_, group_, context_.args[1], context_.args[3]);
+  }
+
   CommandContext& context_;
   const ClaimOptions& options_;
   CountedHeap& heap_;
-  const StreamValue& stream_;
+  StreamValue& stream_;
   StreamGroup& group_;
   std::vector<StreamId> taken_;
 };

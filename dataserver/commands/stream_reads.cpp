@@ -3,14 +3,15 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "common/base/old_levels.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
@@ -28,7 +29,8 @@ struct StreamPart {
   Stream stream;
   StreamGroup* group = nullptr;
   bool is_history = false;  // of what its consumer has got already
-  std::size_t from = 0;     // the first item, of the entries or of what is pending
+  StreamId history_after = {};
+  std::size_t from = 0;  // the first item, of the entries or of what is pending
   std::size_t count = 0;
   std::vector<StreamId> claimed = {};  // pending entries that come before the new ones
 
@@ -59,20 +61,32 @@ void reply_entries(CommandContext& context, BoundedReply& bound, const StreamPar
 
 // --- XREADGROUP ---
 
-void reply_history(CommandContext& context, BoundedReply& bound, const StreamPart& part,
-                   const ItemsById& pending) {
-  reply_key(context, part.key, part.count);
+// `delivered`: what earlier parts of the same command give to the consumer, which the group does not show yet.
+void reply_history(CommandContext& context, BoundedReply& bound, const StreamRead& arguments,
+                   const StreamPart& part, const std::set<StreamId>& delivered) {
+  const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
+  std::vector<StreamId> ids;
+  if (consumer != nullptr) ids = ids_of(consumer->pending, part.from, part.count);
+  const std::size_t limit = arguments.limit > 0 ? arguments.limit : SIZE_MAX;
+  const std::size_t earlier = ids.size();
+  for (auto id = delivered.upper_bound(part.history_after);
+       id != delivered.end() && ids.size() - earlier < limit; ++id)
+    ids.push_back(*id);
+  std::ranges::inplace_merge(ids, ids.begin() + static_cast<std::ptrdiff_t>(earlier));
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  ids.resize(std::min(ids.size(), limit));
+  reply_key(context, part.key, ids.size());
   const ItemsById& entries = part.stream.value().entries();
-  pending.walk(part.from, ListEnd::kBack, part.count, [&](const ItemById& item) {
-    if (const auto index = entries.find(item.id)) {
+  for (const StreamId& id : ids) {
+    if (const auto index = entries.find(id)) {
       reply_entry(context, part.stream.value(), entries.at(*index));
     } else {
       context.reply.array(2);
-      reply_id(context, item.id);
+      reply_id(context, id);
       context.reply.null_array();
     }
-    return !bound.is_over();
-  });
+    if (bound.is_over()) return;
+  }
 }
 
 // With CLAIM, an entry also says for how long it has been idle, and how often it has been delivered.
@@ -112,12 +126,16 @@ void note_read(const CommandContext& context, const StreamValue& stream, StreamG
 // What has been replied with has been delivered.
 void note_delivered(CommandContext& context, const StreamRead& arguments, StreamPart& part) {
   part.stream.edit([&](CountedHeap& heap, StreamValue& stream) {
-    const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
-    if (consumer == nullptr) {
-      consumer = &part.group->add_consumer(heap, arguments.consumer, context.now);
-      tell_key_event(context, "xgroup-createconsumer", KeyEventClass::kStream, part.key);
-    }
+    const StreamConsumer* consumer =
+        &consumer_to_serve(context, heap, stream, *part.group, part.key, arguments.consumer);
     part.group->set_seen_at(consumer->number, context.now);
+    if (has_same_results(context)) {
+      if (part.is_history) {
+        part.select(consumer->pending, part.history_after, arguments.limit);
+      } else if (!part.claimed.empty() || !arguments.acknowledges) {
+        stream.set_active_at(*part.group, consumer->number, context.now);
+      }
+    }
     for (const StreamId& id :
          part.is_history ? ids_of(consumer->pending, part.from, part.count) : part.claimed) {
       const std::optional<PendingEntry> had = part.group->find_pending(id);
@@ -134,21 +152,28 @@ void note_delivered(CommandContext& context, const StreamRead& arguments, Stream
   });
 }
 
-void reply_group(CommandContext& context, const StreamRead& arguments, std::deque<StreamPart>& parts) {
+// Returns false if the reply is too large.
+bool reply_group(CommandContext& context, const StreamRead& arguments, const std::deque<StreamPart>& parts) {
   BoundedReply bound(context.reply);
   reply_head(context, parts.size());
+  // The command may name a stream again, to read the pending entries that it has just delivered.
+  std::map<const StreamGroup*, std::set<StreamId>> delivered;
   for (const StreamPart& part : parts) {
-    const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
-    if (!part.is_history) {
-      arguments.claims_idle_ms ? reply_claims(context, bound, part) : reply_entries(context, bound, part);
-    } else if (consumer == nullptr) {
-      reply_key(context, part.key, 0);
-    } else {
-      reply_history(context, bound, part, consumer->pending);
-    }
-    if (bound.is_over()) return;
+    if (part.is_history) delivered.try_emplace(part.group);
   }
-  for (StreamPart& part : parts) note_delivered(context, arguments, part);
+  for (const StreamPart& part : parts) {
+    if (part.is_history) {
+      reply_history(context, bound, arguments, part, delivered[part.group]);
+    } else {
+      arguments.claims_idle_ms ? reply_claims(context, bound, part) : reply_entries(context, bound, part);
+    }
+    if (bound.is_over()) return false;
+    if (part.is_history || !delivered.contains(part.group) || !has_same_results(context)) continue;
+    delivered[part.group].insert_range(part.claimed);
+    if (!arguments.acknowledges)
+      delivered[part.group].insert_range(ids_of(part.stream.value().entries(), part.from, part.count));
+  }
+  return true;
 }
 
 // The last new entry that the command has selected for each group. If it names a stream again, it reads on
@@ -180,11 +205,13 @@ StreamGroup* add_group_part(CommandContext& context, const StreamRead& arguments
     return nullptr;
   };
   if (part.group == nullptr) return refuse(no_group_to_read_error(key, *arguments.group));
-  if (id == "$") {
-    return refuse(
-        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
-        "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return "
-        "an empty result set.");
+  if (id == "$" || id == kLastEntryId) {
+    return refuse(fmt::format(
+        "ERR The {0} ID is meaningless in the context of XREADGROUP: you want to read the history of this "
+        "consumer by specifying a proper ID, or use the > ID to get new messages. The {0} ID would just "
+        "return "
+        "an empty result set.",
+        id));
   }
   const auto after = parse_stream_id(id);
   if (id == ">" || after == kLastStreamId) {
@@ -206,10 +233,21 @@ StreamGroup* add_group_part(CommandContext& context, const StreamRead& arguments
   }
   if (!after) return refuse(errors::kStreamId);
   part.is_history = true;
+  part.history_after = *after;
   if (const StreamConsumer* consumer = part.group->consumer(arguments.consumer); consumer != nullptr)
     part.select(consumer->pending, *after, arguments.limit);
   parts.push_back(part);
   return part.group;
+}
+
+// Redis looks up all streams once to check the IDs and once to read them, and sends `keymiss` both times.
+void report_misses_again(const CommandContext& context, std::span<const std::string_view> keys) {
+  for (const std::string_view name : keys) {
+    const HashedKey key = context.store.hash(name);
+    const Entry* entry = context.store.peek(key);
+    if (entry == nullptr || context.store.is_due(*entry, context.store.database(), context.now))
+      context.store.notify_event(KeyEvent::kMiss, key);
+  }
 }
 
 void xread(CommandContext& context) {
@@ -235,6 +273,7 @@ void xread(CommandContext& context) {
     part.select(part.stream.value().entries(), *after, arguments->limit);
     if (part.count > 0) parts.push_back(part);
   }
+  if (context.store.event_queue() != nullptr) report_misses_again(context, arguments->keys);
   if (parts.empty()) return context.reply.null_array();
   BoundedReply bound(context.reply);
   reply_head(context, parts.size());
@@ -244,16 +283,27 @@ void xread(CommandContext& context) {
   }
 }
 
-// What note_delivered adds to the store, at most.
+// What note_delivered adds to the store, at most, beside consumers.
 std::uint64_t bytes_to_deliver(const StreamRead& arguments, const std::deque<StreamPart>& parts) {
   std::uint64_t bytes = 0;
   for (const StreamPart& part : parts) {
-    if (part.group->consumer(arguments.consumer) == nullptr) bytes += 2 * arguments.consumer.size();
     if (!part.is_history && !arguments.acknowledges) bytes += part.count * kPendingEntryBytes;
     if (part.group->has_idle_index()) bytes += part.count * StreamGroup::kIdleIndexBytes;
     bytes += part.claimed.size() * kPendingEntryBytes;
   }
   return bytes;
+}
+
+// A read creates its consumer even if it finds nothing. `groups` has the group of each key.
+void add_missing_consumers(CommandContext& context, const StreamRead& arguments,
+                           std::span<StreamGroup* const> groups) {
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    if (groups[i]->consumer(arguments.consumer) != nullptr) continue;
+    Stream(context.store, arguments.keys[i], context.now, Use::kWrite)
+        .edit([&](CountedHeap& heap, StreamValue& stream) {
+          consumer_to_serve(context, heap, stream, *groups[i], arguments.keys[i], arguments.consumer);
+        });
+  }
 }
 
 void xreadgroup(CommandContext& context) {
@@ -268,10 +318,23 @@ void xreadgroup(CommandContext& context) {
     groups[i] = add_group_part(context, *arguments, arguments->keys[i], arguments->ids[i], parts, selected);
     if (groups[i] == nullptr) return;
   }
-  for (StreamGroup* group : groups) group->record_attempt(arguments->consumer, context.now);
-  if (parts.empty()) return context.reply.null_array();
-  if (!CommandRoom(context).refuses_value(bytes_to_deliver(*arguments, parts)))
-    reply_group(context, *arguments, parts);
+  std::uint64_t bytes = bytes_to_deliver(*arguments, parts);
+  bool lacks_consumer = false;
+  for (StreamGroup* group : groups) {
+    group->record_attempt(arguments->consumer, context.now);
+    if (group->consumer(arguments->consumer) != nullptr) continue;
+    lacks_consumer = has_same_results(context);
+    bytes += 2 * arguments->consumer.size();
+  }
+  if (parts.empty() && !lacks_consumer) return context.reply.null_array();
+  if (CommandRoom(context).refuses_value(bytes)) return;
+  if (parts.empty()) {
+    context.reply.null_array();
+  } else if (!reply_group(context, *arguments, parts)) {
+    return;
+  }
+  if (lacks_consumer) add_missing_consumers(context, *arguments, groups);
+  for (StreamPart& part : parts) note_delivered(context, *arguments, part);
 }
 
 }  // namespace

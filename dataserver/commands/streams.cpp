@@ -19,7 +19,7 @@ using streams::Stream;
 
 // --- MAXLEN, MINID ---
 
-// Returns how many entries have gone. With ~, they go in steps, or with the last one.
+// Returns how many entries have gone. With ~, they go in whole nodes, or with the last one.
 std::uint64_t cut_by(const CommandContext& context, Stream& stream, const StreamTrim& trim) {
   const ItemsById& entries = stream.value().entries();
   const std::uint64_t step = trim.is_about ? context.store.options().encoding.stream_entries : 1;
@@ -34,7 +34,8 @@ std::uint64_t cut_by(const CommandContext& context, Stream& stream, const Stream
   if (trim.references == GroupReferences::kDelete) {
     streams::forget_first_pending(stream, count);
   } else if (count < entries.size()) {
-    count -= count % step;
+    count = trim.is_about && has_same_results(context) ? stream.value().count_in_whole_nodes(count, step)
+                                                       : count - count % step;
   }
   if (count > 0) stream.cut(count);
   return count;

@@ -93,15 +93,19 @@ bool store_members(CommandContext& context, CommandRoom& room, std::string_view 
   return !members.empty();
 }
 
+DoubleText score_text(const CommandContext& context, double score) {
+  return has_same_results(context) ? DoubleText::shortest(score) : DoubleText::with_17_digits(score);
+}
+
 ScoredMembersReply::ScoredMembersReply(CommandContext& context, std::size_t members, bool with_scores)
-    : reply_(context.reply), with_scores_(with_scores) {
-  reply_.array(with_scores && reply_.version() == RespVersion::k2 ? 2 * members : members);
+    : context_(context), with_scores_(with_scores) {
+  context.reply.array(with_scores && context.reply.version() == RespVersion::k2 ? 2 * members : members);
 }
 
 void ScoredMembersReply::operator()(std::string_view member, double score) {
-  if (with_scores_ && reply_.version() == RespVersion::k3) reply_.array(2);
-  reply_.bulk(member);
-  if (with_scores_) reply_.number(score);
+  if (with_scores_ && context_.reply.version() == RespVersion::k3) context_.reply.array(2);
+  context_.reply.bulk(member);
+  if (with_scores_) reply_score(context_, score);
 }
 
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/resp/double_text.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/types/zset/zset_view.h"
@@ -28,6 +29,12 @@ std::optional<ZsetView> zset_to_read(CommandContext& context, std::string_view k
 bool store_members(CommandContext& context, CommandRoom& room, std::string_view key,
                    std::vector<zsets::Member>& members);
 
+// The form depends on the log's level, because the size of a reply decides whether a pop or a transaction takes effect.
+DoubleText score_text(const CommandContext& context, double score);
+inline void reply_score(CommandContext& context, double score) {
+  context.reply.number(score_text(context, score).view());
+}
+
 // Writes members with or without scores: pairs in RESP3, a flat array in RESP2.
 class ScoredMembersReply {
  public:
@@ -35,7 +42,7 @@ class ScoredMembersReply {
   void operator()(std::string_view member, double score);
 
  private:
-  ReplyWriter& reply_;
+  CommandContext& context_;
   bool with_scores_;
 };
 

@@ -35,7 +35,7 @@ void pop(CommandContext& context, BoundedReply& bound, Zset& zset, std::string_v
               if (bound.is_over()) return;
               if (form == Scored::kInPairs) context.reply.array(2);
               context.reply.bulk(member);
-              context.reply.number(score);
+              reply_score(context, score);
             });
   if (bound.is_over()) return;
   tell_key_event(context, is_lowest ? "zpopmin" : "zpopmax", KeyEventClass::kZset, key);
@@ -110,10 +110,10 @@ void pick_members(CommandContext& context, const ZsetView& view, const RandomArg
 // As Redis's listpacks have it: whole numbers in full, where "%.17g" would need an exponent.
 void reply_packed_score(CommandContext& context, double score) {
   constexpr double kWholeMax = 4611686018427387904.0;  // 2^62
-  if (std::abs(score) <= kWholeMax && std::trunc(score) == score) {
+  if (std::abs(score) <= kWholeMax && std::trunc(score) == score && score != 0) {
     context.reply.bulk(std::to_string(static_cast<std::int64_t>(score)));
   } else {
-    context.reply.number_text(score);
+    context.reply.bulk(score_text(context, score).view());
   }
 }
 
@@ -161,7 +161,10 @@ void zscan(CommandContext& context) {
   if (reply_if_invalid(context, options)) return;
   if (view->is_packed()) return scan_packed(context, view->packed(), *options);
   reply_table_scan(context, view->large().members(), *cursor, *options,
-                   [](ReplyWriter& reply, const Element& element) { reply.number_text(score_of(element)); });
+                   [](ReplyWriter& reply, const Element& element) {
+                     // This is the one reply in which Redis 7.4 still has 17 digits.
+                     reply.bulk(DoubleText::with_17_digits(score_of(element)).view());
+                   });
 }
 
 }  // namespace

@@ -82,10 +82,11 @@ void reply_incremented(CommandContext& context, const zsets::AddResult& result) 
     case AddOutcome::kUnchanged:
       break;
   }
-  context.reply.number(result.score);
+  reply_score(context, result.score);
 }
 
-void add_members(CommandContext& context, const ZaddArguments& parsed) {
+void add_members(CommandContext& context, ZaddArguments parsed) {
+  parsed.options.members_named = parsed.pairs.size() / 2;
   const auto scores = parse_scores(context, parsed.pairs);
   if (!scores) return;
   Zset zset(context.store, context.args[1], context.now);
@@ -115,7 +116,8 @@ void add_members(CommandContext& context, const ZaddArguments& parsed) {
 void reply_rank(CommandContext& context, Direction direction) {
   const auto args = context.args;
   const bool with_score = args.size() == 4 && equals_ignore_case(args[3], "withscore");
-  if (args.size() > 3 && !with_score) {
+  if (args.size() == 4 && !with_score) return context.reply.error(errors::kSyntax);
+  if (args.size() > 4) {
     const std::string_view name = direction == Direction::kForward ? "zrank" : "zrevrank";
     return context.reply.error("ERR wrong number of arguments for '" + std::string(name) + "' command");
   }
@@ -127,12 +129,12 @@ void reply_rank(CommandContext& context, Direction direction) {
   if (with_score) context.reply.array(2);
   const std::size_t shown = direction == Direction::kForward ? *rank : view->size() - 1 - *rank;
   context.reply.integer(static_cast<std::int64_t>(shown));
-  if (with_score) context.reply.number(*view->score(args[2]));
+  if (with_score) reply_score(context, *view->score(args[2]));
 }
 
-void reply_score(CommandContext& context, const std::optional<double>& score) {
+void reply_score_or_null(CommandContext& context, const std::optional<double>& score) {
   if (score) {
-    context.reply.number(*score);
+    reply_score(context, *score);
   } else {
     context.reply.null();
   }
@@ -175,7 +177,7 @@ void zmscore(CommandContext& context) {
   MembersAhead ahead(context.store, context.args[1], members);
   for (const std::string_view member : members) {
     ahead.step();
-    reply_score(context, view->score(member));
+    reply_score_or_null(context, view->score(member));
   }
 }
 
@@ -193,7 +195,7 @@ void zrem(CommandContext& context) {
 
 void zscore(CommandContext& context) {
   const auto view = zset_to_read(context, context.args[1], [&] { context.reply.null(); });
-  if (view) reply_score(context, view->score(context.args[2]));
+  if (view) reply_score_or_null(context, view->score(context.args[2]));
 }
 
 }  // namespace

@@ -85,6 +85,7 @@ void ValueDigest::add_stream_item(std::string_view bytes) {
     case StreamItem::Kind::kPending:
       checksum_sum_ += checksum("pending", id ^ consumer_checksums_[item->consumer]);
       return;
+    case StreamItem::Kind::kActiveTime:
     case StreamItem::Kind::kProducerMarks:
     case StreamItem::Kind::kProduced:
       return;

@@ -8,6 +8,7 @@
 
 #include "common/base/limits.h"
 #include "common/command/error_text.h"
+#include "common/resp/double_text.h"
 #include "dataserver/lua/lua_text.h"
 
 namespace ringhold::lua {
@@ -74,7 +75,7 @@ class ValueWriter {
     } else if (has_field("ok", LUA_TSTRING)) {
       write_simple(text_at(lua_, -1));
     } else if (has_field("double", LUA_TNUMBER)) {
-      write_double(lua_tonumber(lua_, -1));
+      reply_.number(DoubleText::shortest(lua_tonumber(lua_, -1)).view());
     } else if (has_field("map", LUA_TTABLE)) {
       write_pairs(/*has_values=*/true);
     } else if (has_field("set", LUA_TTABLE)) {
@@ -85,12 +86,6 @@ class ValueWriter {
       return write_array();
     }
     lua_pop(lua_, 1);
-  }
-
-  // Scripts see the sign of what is no number, as C prints it.
-  void write_double(lua_Number number) {
-    if (!std::isnan(number) || !std::signbit(number)) return reply_.number(number);
-    reply_.version() == RespVersion::k3 ? reply_.raw(",-nan\r\n") : reply_.bulk("-nan");
   }
 
   static std::string one_line(std::string_view text) {

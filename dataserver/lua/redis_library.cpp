@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdio>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/sha1.h"
 #include "common/command/command_table.h"
+#include "common/resp/double_text.h"
 #include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/resp_to_lua.h"
 #include "dataserver/lua/spending.h"
@@ -52,13 +54,20 @@ int status_reply(lua_State* lua) {
   return 1;
 }
 
+// Pushes the text that a command gets for a number. Lua's own text has too few digits. Unlike in a reply, zero has no
+// sign, and NaN may have one.
+void push_number_argument(lua_State* lua, lua_Number number) {
+  if (std::isnan(number) && std::signbit(number)) return push_text(lua, "-nan");
+  push_text(lua, DoubleText::shortest(number == 0 ? 0 : number).view());
+}
+
 int log_text(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count < 2) return raise_error_reply(lua, "ERR redis.log() requires two arguments or more.");
   if (lua_isnumber(lua, 1) == 0)
     return raise_error_reply(lua, "ERR First argument must be a number (log level).");
   const auto level = static_cast<int>(lua_tonumber(lua, 1));
-  if (level < 0 || level > 3) return raise_error_reply(lua, "ERR Invalid debug level.");
+  if (level < 0 || level > 3) return raise_error_reply(lua, "ERR Invalid log level.");
   std::string text;
   for (int i = 2; i <= count && text.size() < limits::kKiB; ++i) {
     if (lua_isstring(lua, i) == 0) continue;
@@ -82,7 +91,7 @@ int replicate_commands(lua_State* lua) {
 }
 
 int set_repl(lua_State* lua) {
-  if (lua_gettop(lua) != 1) return raise_error_reply(lua, "ERR redis.set_repl() requires two arguments.");
+  if (lua_gettop(lua) != 1) return raise_error_reply(lua, "ERR redis.set_repl() requires one argument.");
   const auto flags = static_cast<int>(lua_tonumber(lua, 1));
   if ((flags & ~3) != 0)
     return raise_error_reply(
@@ -214,10 +223,7 @@ bool RedisLibrary::take_arguments(lua_State* lua) {
   for (int i = 1; i <= count; ++i) {
     const int type = lua_type(lua, i);
     if (type == LUA_TNUMBER) {
-      // As many digits as tell it from every other number: Lua's own text has fewer.
-      std::array<char, 64> digits{};
-      const int size = std::snprintf(digits.data(), digits.size(), "%.17g", lua_tonumber(lua, i));
-      push_text(lua, {digits.data(), static_cast<std::size_t>(size)});
+      push_number_argument(lua, lua_tonumber(lua, i));
       lua_replace(lua, i);
     } else if (type != LUA_TSTRING) {
       push_error(lua, "ERR Lua redis lib command arguments must be strings or integers");

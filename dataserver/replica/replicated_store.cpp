@@ -42,6 +42,9 @@ constexpr std::uint8_t kStateHasTransfers = 64;
 // Likewise, for the locks and outcomes that stand last.
 constexpr std::uint8_t kStateHasLocks = 32;
 
+// The views of a command with millions of arguments take much memory.
+constexpr std::size_t kArgumentsKept = 65'536;
+
 constexpr const char* kNonsense = "its state of the shard is invalid";
 
 // The keys of a batch's commands. Of nearly all the first argument is a key; of others it does no harm.
@@ -125,6 +128,7 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
     case PayloadKind::kCommands:
       apply_batch(payload);
       record_digest(payload);
+      if (args_.capacity() > kArgumentsKept) args_ = std::vector<std::string_view>();
       return;
     case PayloadKind::kTopology:
       apply_topology(payload);
@@ -176,6 +180,7 @@ void ReplicatedStore::apply_level(std::string_view payload) {
     lagging_watches_ = {};
   }
   if (state_.level() < kLevelOfOneOrder && *level >= kLevelOfOneOrder) sets::remove_repeated_members(store_);
+  if (state_.level() < kLevelOfSameResults && *level >= kLevelOfSameResults) store_.remove_all_due(log_time_);
   set_log_level(std::max(state_.level(), *level));
 }
 
@@ -338,6 +343,7 @@ inline std::uint64_t ReplicatedStore::execute(const Execution& execution, std::u
   if (lead.is_refused) {
     reply.error(no_room_error(row));
   } else {
+    const Store::TouchScope touch(store_, !command.no_touch);
     state_.execute(row, context, command.stamp.sharing != StampSharing::kNone ? &command.stamp : nullptr);
   }
   if (lead.writes != nullptr && lead.writes->is_cancelled()) {

@@ -202,10 +202,13 @@ std::string TransactionPartWriter::encode(const BareTransaction& commands, RespV
 
 UnixMs next_expiry(Store& store, std::string_view key, UnixMs now) {
   const Entry* entry = store.peek(store.hash(key, {}));
-  if (entry == nullptr || entry->is_due(now)) return kNoDeadline;
-  return earlier_deadline(entry->deadline(), entry->has_field_deadlines()
-                                                 ? FieldDeadlines(*entry).first_after(now)
-                                                 : kNoDeadline);
+  const UnixMs due = store.due_by(now);
+  if (entry == nullptr || entry->is_due(due)) return kNoDeadline;
+  const UnixMs deadline =
+      earlier_deadline(entry->deadline(),
+                       entry->has_field_deadlines() ? FieldDeadlines(*entry).first_after(due) : kNoDeadline);
+  // The key or field is gone as long after its deadline as `now` is after `due`.
+  return deadline == kNoDeadline || deadline == INT64_MAX ? deadline : deadline + (now - due);
 }
 
 bool is_part_early(std::string_view part, const SlotLock& lock, Store& store, UnixMs now) {

@@ -18,7 +18,7 @@ ringhold_library(rh_store
           keyspace/time_step.cpp keyspace/value_edits.cpp types/string/value_tag.cpp types/zset/zset_algebra.cpp
           types/zset/zset_view.cpp types/zset/zsets.cpp types/zset/geo_libm.cpp types/zset/portable_math.cpp memory/compactor.cpp
           memory/jemalloc_slabs.cpp memory/memory_reclaimer.cpp memory/relocator.cpp memory/stream_compaction.cpp
-          memory/value_compaction.cpp types/string/vector_loops.cpp
+          memory/value_compaction.cpp types/string/vector_loops.cpp types/stream/stream_nodes.cpp
   LINKS rh_base rh_types rh_tenants rh_wire PkgConfig::xxhash
   CODE hot)
 

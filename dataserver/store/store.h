@@ -7,7 +7,7 @@
 // Select a command's database before executing it: hash() and the operations on all keys of a database use
 // the selected one.
 //
-// Time comes in as `now`. A key whose deadline is at or before it is absent for every command; it is removed
+// Time comes in as `now`. A key whose deadline is before it (see due_by) is absent for every command; it is removed
 // when it is met, or by expire_slice. Whatever could take long is cut in slices that the caller spaces out:
 // expire_slice and free_slice. Contents decide every answer, never the layout: scans and random picks go by
 // hash order under the seed.
@@ -69,7 +69,7 @@ struct EncodingLimits {
   std::uint32_t set_value_bytes = 64;           // set-max-listpack-value
   std::uint32_t zset_entries = 128;             // zset-max-listpack-entries
   std::uint32_t zset_value_bytes = 64;          // zset-max-listpack-value
-  std::uint32_t stream_entries = 100;           // stream-node-max-entries: `~` trims streams in such steps
+  std::uint32_t stream_entries = 100;           // stream-node-max-entries: `~` trims whole nodes
 };
 
 struct StoreOptions {
@@ -162,7 +162,7 @@ class Store {
   Place find_lazily(std::string_view key, UnixMs now, Use use, HashedKey& hashed, NamedFields fields = {});
   // Fields with a deadline up to this time are absent for a command at `now`.
   UnixMs fields_due_by(Slot slot, UnixMs now) const {
-    return std::min(expiry_time(database_of(slot), now), time_in(slot, kept_after_));
+    return std::min(expiry_time(database_of(slot), now), due_by(time_in(slot, kept_after_)));
   }
   // Whatever its time says, and without being used; null: there is none.
   const Entry* peek(const HashedKey& key) const;
@@ -197,15 +197,20 @@ class Store {
     return database.is_for_tenants() ? loading_.has(database) : loading_.meets(DatabaseSet::shared());
   }
   DatabaseSet held() const { return held_; }
-  // Whether a key of that database with this deadline is absent at `now`. Use it instead of comparing times.
+  // Whether a key of that database goes at once if it is given this deadline at `now`, as by EXPIRE with 0.
   bool is_over(UnixMs deadline, Database database, UnixMs now) const {
-    return deadline <= expiry_time(database, now);
+    return deadline <= (held_.has(database) ? 0 : now);
   }
   bool is_due(const Entry& entry, Database database, UnixMs now) const {
     return entry.is_due(expiry_time(database, now));
   }
   // Deadlines of that database are over up to this time.
-  UnixMs expiry_time(Database database, UnixMs now) const { return held_.has(database) ? 0 : now; }
+  UnixMs expiry_time(Database database, UnixMs now) const { return held_.has(database) ? 0 : due_by(now); }
+  // The latest deadline that has passed at `now`. As in Redis, a key lives through the millisecond of its deadline.
+  UnixMs due_by(UnixMs now) const { return level_ >= kLevelOfSameResults ? now - 1 : now; }
+  // Removes all keys and fields that are due, in one step. Replicas remove them at different times, so this must precede
+  // kLevelOfSameResults, at which a key that is due just now would live again where it is still there.
+  void remove_all_due(UnixMs now);
 
   // The level of the log whose entries are applied: old ones must do to the keys what they did at first.
   // Without a log it is kOwnLevel.
@@ -324,6 +329,8 @@ class Store {
   // False: expire_slice does nothing, and due keys go when they are met. For tests.
   void set_active_expiry(bool active) { active_expiry_ = active; }
   bool active_expiry() const { return active_expiry_; }
+  // False: a due key that is met is absent, but stays. Nothing may be written until it is true again.
+  void set_passive_expiry(bool passive) { passive_expiry_ = passive; }
 
   // Removes keys to stay within a memory limit.
   Evictor& evictor() const { return *evictor_; }
@@ -335,6 +342,44 @@ class Store {
   void count_uses_in(DatabaseSet databases);
   // Of the selected database.
   bool counts_uses() const { return counts_all_uses_ || counted_.has(database_); }
+
+  // While it lives, a lookup counts as a use of its key only if `touches` is true. For CLIENT NO-TOUCH.
+  class TouchScope {
+   public:
+    TouchScope(Store& store, bool touches) : switched_(touches != store.touches_ ? &store : nullptr) {
+      if (switched_ != nullptr) [[unlikely]]
+        switched_->switch_touching();
+    }
+    ~TouchScope() {
+      if (switched_ != nullptr) [[unlikely]]
+        switched_->switch_touching();
+    }
+    TouchScope(const TouchScope&) = delete;
+    TouchScope& operator=(const TouchScope&) = delete;
+
+   private:
+    Store* switched_;
+  };
+
+  // Redis decides for each command whether it counts for WATCH, and that is not always whether it has changed
+  // the value. While an Unwatched lives, changes do not count; count_for_watch() counts one without a change.
+  // Neither has an effect in a log below kLevelOfSameResults.
+  class Unwatched {
+   public:
+    explicit Unwatched(Store& store)
+        : store_(store),
+          hidden_(store.level_ >= kLevelOfSameResults ? store.observed_ & KeyObserver::kWrites : 0) {
+      store_.observed_ &= ~hidden_;
+    }
+    ~Unwatched() { store_.observed_ |= hidden_; }
+    Unwatched(const Unwatched&) = delete;
+    Unwatched& operator=(const Unwatched&) = delete;
+
+   private:
+    Store& store_;
+    KeyObserver::Topics hidden_;
+  };
+  void count_for_watch(const HashedKey& key);
 
   // At once for everybody, whatever their size; the memory comes back by free_slice. A backup that is running
   // still shows the keys.
@@ -539,7 +584,7 @@ class Store {
   Place hit(Place place, UnixMs now, Use use) {
     if (use != Use::kWrite) ++stats_.hits;
     if (use != Use::kRead && use != Use::kWrite) return place;
-    if (counts_any_uses_) [[unlikely]]
+    if (has_rules_for_uses_) [[unlikely]]
       return count_use(place, now);
     place.entry->touch(now);
     return place;
@@ -563,6 +608,7 @@ class Store {
   [[gnu::noinline, gnu::cold]] void age_all_keys(UnixMs now);
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
+  [[gnu::cold]] void switch_touching();
   // Like occupied_, but it counts only keys with a deadline. It is kept up from the first call on.
   [[gnu::noinline]] const OccupiedSlots& slots_with_deadlines();
   void sweep_range(UnixMs now, std::size_t budget, ExpirySlice& slice);
@@ -589,13 +635,15 @@ class Store {
   // The bound that the current range will have when it has been swept: of what is left, and what is new.
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
+  bool passive_expiry_ = true;
   std::unique_ptr<Evictor> evictor_;
   std::unique_ptr<OccupiedSlots> with_deadlines_;  // null until slots_with_deadlines() is called
   TenantTable tenants_;
   DatabaseSet counted_;
   bool counts_all_uses_ = false;
-  bool counts_any_uses_ = false;
-  RandomSequence chance_{0};  // for frequencies and ranks, on which replicas need not agree
+  bool touches_ = true;              // see TouchScope
+  bool has_rules_for_uses_ = false;  // some uses are counted, or none is recorded
+  RandomSequence chance_{0};         // for frequencies and ranks, on which replicas need not agree
   std::unique_ptr<BackupWalk> backup_walk_;
   std::vector<Subscription> subscriptions_;
   KeyObserver::Topics observed_ = 0;  // the topics of all subscriptions, kBackupTopic and kTrialTopic

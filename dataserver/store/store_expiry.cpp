@@ -13,27 +13,38 @@ namespace ringhold {
 
 Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named) {
   const UnixMs time = expiry_time(database_of(key.slot), now);
-  const UnixMs kept_after = time_in(key.slot, kept_after_);
+  const UnixMs kept_after = due_by(time_in(key.slot, kept_after_));
   // A dry run of a write must not see the key as expired, because the log may not have reached this time yet.
   if (is_on_trial() && has_passed(first_deadline(*place.entry), time)) refuse_change();
   if (place.entry->is_due(time)) {
-    if (place.entry->is_due(kept_after)) {
+    if (place.entry->is_due(kept_after) && passive_expiry_) {
       erase_due(key, place);
       ++stats_.expired;
     }
     return miss(key.bytes, key.slot, use);
   }
   if (!place.entry->has_field_deadlines()) return hit(place, now, use);
-  const UnixMs due_by = fields_due_by(key.slot, now);
-  const std::size_t due = FieldDeadlines(*place.entry).count_due(due_by);
+  const UnixMs fields_time = fields_due_by(key.slot, now);
+  const std::size_t due = FieldDeadlines(*place.entry).count_due(fields_time);
   if (named != nullptr && due > limits::kDueFieldsAtOnce && !place.entry->is_packed()) {
     // Remove as many expired fields as the command can add, so that writers cannot add fields faster than
     // expiry removes them.
-    expire_fields(key, place, due_by, named->size(), *named);
+    expire_fields(key, place, fields_time, named->size(), *named);
   } else if (due > 0) {
-    expire_fields(key, place, due_by, due);
+    expire_fields(key, place, fields_time, due);
   }
   return place ? hit(place, now, use) : miss(key.bytes, key.slot, use);
+}
+
+void Store::remove_all_due(UnixMs now) {
+  if (!may_have_due(now)) return;
+  std::vector<NamedKey> due;
+  for_each_place([&](Slot slot, Place place) {
+    const bool is_handed_over = kept_units_ != nullptr && (*kept_units_)[unit_of(slot)];
+    if (!is_handed_over && has_passed(first_deadline(*place.entry), due_by(now)))
+      due.push_back({database_of(slot), std::string(place.entry->key())});
+  });
+  for (const NamedKey& key : due) find(hash(key.name, key.database), now, Use::kInspect);
 }
 
 void Store::erase_due(const HashedKey& key, Place place) {

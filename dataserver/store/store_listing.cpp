@@ -33,7 +33,7 @@ const Entry* Store::random_entry(std::uint64_t seed, UnixMs now) {
   for (int picks = 0; picks < kPicksMax && keys > 0; ++picks) {
     const auto [key, place] = key_at(random.below(keys));
     if (!is_due(*place.entry, database_, now)) return place.entry;
-    if (place.entry->ends_at() > kept_after_ || is_kept(key.slot)) continue;
+    if (place.entry->ends_at() > due_by(kept_after_) || is_kept(key.slot)) continue;
     erase_due(key, place);
     --keys;
     ++stats_.expired;

@@ -17,12 +17,12 @@ namespace ringhold {
 ExpirySlice Store::expire_slice(UnixMs now, std::size_t budget) {
   ExpirySlice slice;
   if (!active_expiry_) return slice;
-  while (sweeping_ || next_due_slot(now)) {
+  while (sweeping_ || next_due_slot(due_by(now))) {
     if (slice.examined >= budget) {
       slice.more = true;
       break;
     }
-    sweep_range(now, budget, slice);
+    sweep_range(due_by(now), budget, slice);
   }
   stats_.expired += slice.expired;
   return slice;
@@ -136,20 +136,20 @@ bool Store::is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs no
   auto* bucket = slots_[slot.value].table.find(HashOrder::of(key, seed(slot)), key);
   if (bucket == nullptr) return false;
   const Entry* entry = EntryTable::entry_of(*bucket);
-  return has_passed(first_deadline(*entry), now) && !entry->is_due(before);
+  return has_passed(first_deadline(*entry), due_by(now)) && !entry->is_due(due_by(before));
 }
 
 bool Store::has_due_since(UnixMs before, UnixMs now) const {
-  if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
-  return std::any_of(deadlines_.begin(), deadlines_.end(), [before, now](const SlotDeadlines& slot) {
-    return slot.earliest > before && slot.earliest <= now;
+  if (all_deadlines_.empty() || all_deadlines_.earliest > due_by(now)) return false;
+  return std::any_of(deadlines_.begin(), deadlines_.end(), [&](const SlotDeadlines& slot) {
+    return slot.earliest > due_by(before) && slot.earliest <= due_by(now);
   });
 }
 
 bool Store::may_have_due(UnixMs now) const {
-  if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
+  if (all_deadlines_.empty() || all_deadlines_.earliest > due_by(now)) return false;
   return std::any_of(deadlines_.begin(), deadlines_.end(),
-                     [now](const SlotDeadlines& slot) { return slot.earliest <= now; });
+                     [&](const SlotDeadlines& slot) { return slot.earliest <= due_by(now); });
 }
 
 namespace {

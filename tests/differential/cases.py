@@ -64,7 +64,7 @@ def proxy(of_type):
     compare("proxy", of_type)
 
 
-@case(timeout=TIMEOUT, variants=MODES, full_only=True)
+@case(timeout=TIMEOUT, variants=MODES)
 def redis74_fixed(mode):
     with connected(mode, "redis74") as pair:
         compare_golden_scripts(pair, mode)
@@ -74,7 +74,7 @@ def redis74_fixed(mode):
         note(f"{pair.seen.commands} commands")
 
 
-@case(timeout=TIMEOUT, variants={f"{mode}_{name}": (mode, name) for mode in MODES for name in TYPES_OF["redis74"]}, full_only=True)
+@case(timeout=TIMEOUT, variants={f"{mode}_{name}": (mode, name) for mode in MODES for name in TYPES_OF["redis74"]})
 def redis74(mode_and_type):
     mode, of_type = mode_and_type
     with connected(mode, "redis74") as pair:

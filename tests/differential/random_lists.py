@@ -5,7 +5,6 @@ from random_strings import NUMBERS, random_value
 ITEMS = [b"a", b"b", b"", b"1", b"01", b"-1", b"127", b"128", b"-4097", b"9223372036854775807", b"9223372036854775808"]
 ENDS = [b"LEFT", b"RIGHT", b"left", b"Right", b"LEFT", b"RIGHT", b"up", b""]
 INDEXES = [b"0", b"1", b"2", b"-1", b"-2", b"-3", b"5", b"-6", b"20", b"300", b"-300"]
-LEAST = b"-9223372036854775808"
 
 
 class ListCommands:
@@ -35,10 +34,8 @@ class ListCommands:
     def lpos(self, rng, key):
         options = []
         for word in (b"RANK", b"COUNT", b"maxlen", b"foo"):
-            value = self.index(rng)
-            # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart"
-            if rng.random() < (0.05 if word == b"foo" else 0.4) and not (word == b"RANK" and value == LEAST):
-                options += [word, value]
+            if rng.random() < (0.05 if word == b"foo" else 0.4):
+                options += [word, self.index(rng)]
         return [b"LPOS", key, rng.choice(ITEMS)] + options
 
     def command(self, rng):

@@ -88,7 +88,7 @@ def bounded_counter(rng, keys):
     key, is_float = rng.choice(keys), rng.random() < 0.3
     number = lambda: rng.choice(_FLOATS if is_float else _INTEGERS)
     unit = rng.choice([b"EX", b"PX", b"EXAT"])
-    time = random_time(rng, unit) if rng.random() < 0.3 else b"50"
+    time = random_time(rng) if rng.random() < 0.3 else b"50"
     options = [
         maybe(rng, 1 if is_float else 0.7, b"BYFLOAT" if is_float else b"BYINT", number),
         *(maybe(rng, 0.3, bound, number) for bound in (b"LBOUND", b"UBOUND")),

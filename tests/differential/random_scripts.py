@@ -10,10 +10,9 @@ from random_strings import random_value
 UNORDERED = [b"HGETALL", b"HKEYS", b"HVALS", b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF", b"HSCAN", b"SSCAN", b"ZSCAN"]
 UNORDERED += [b"SPOP", b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER", b"RANDOMKEY", b"KEYS", b"SCAN", b"DBSIZE", b"@scan"]
 # Exempt by docs/redis-compatibility.md: "In database 0 a script must declare its keys"
-# Exempt by docs/redis-compatibility.md: "in Redis, but not in Ringhold. A failed BITFIELD that creates its key counts as a change in Ringhold"
-LEFT_OUT = UNORDERED + [b"FLUSHALL", b"FLUSHDB", b"BITFIELD", b"SORT"]
+LEFT_OUT = UNORDERED + [b"FLUSHALL", b"FLUSHDB", b"SORT"]
 # Redis keeps the sign of a score of minus zero in places, which comes from these.
-# Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
+# Exempt by docs/redis-compatibility.md: "the sign of a zero may differ in a set that is a skiplist for another reason"
 _MINUS_ZERO = (b"-0", b"(-0", b"-1e-400")
 
 # Commands that are not allowed in a script, or are none.

@@ -16,9 +16,7 @@ class StreamCommands:
         count = lambda: maybe(0.4, b"COUNT", rng.choice([b"1", b"2", b"10", b"0", b"-1"]))
         ids = lambda most=4: [identity(rng) for _ in range(rng.randrange(1, most))]
         idle = lambda: rng.choice([b"0", b"0", b"1", b"2000", b"100000", b"-5"])
-        # Exempt by docs/redis-compatibility.md: "the pending entries do not include those that the same command delivers."
-        new_last = lambda part: (part[0], part[1].startswith((b">", b"18446744073709551615-")))
-        streams = lambda draw: both_halves(sorted([(key(), draw()) for _ in range(rng.choice([1, 1, 2]))], key=new_last))
+        streams = lambda draw: both_halves([(key(), draw()) for _ in range(rng.choice([1, 1, 2, 3]))])
         news = lambda: b">" if rng.random() < 0.7 else identity(rng)
         start = lambda: rng.choice([b"0", b"$", identity(rng)])
         read = lambda: rng.choice([b"3", b"-1", b"-2", b"0"])
@@ -58,7 +56,6 @@ class StreamCommands:
         options = [[b"FORCE"], [b"JUSTID"], [b"IDLE", number], [b"TIME", number], [b"RETRYCOUNT", number], [b"LASTID", identity(rng)]]
         return [word for option in options if rng.random() < 0.15 for word in option]
 
-    # Exempt by docs/redis-compatibility.md: "Redis removes whole nodes, which may hold fewer entries."
     def trim(self, rng, part):
         if rng.random() >= part:
             return []
@@ -73,7 +70,7 @@ def both_halves(pairs):
 
 def identity(rng):
     if rng.random() < 0.03:
-        return rng.choice([b"x", b"", b"-", b"1-", b"-1", b"1-2-3", b"18446744073709551615-18446744073709551615", b"99999999999999999999", b"007-01"])
+        return rng.choice([b"x", b"", b"-", b"+", b"1-", b"-1", b"1-2-3", b"18446744073709551615-18446744073709551615", b"99999999999999999999", b"007-01"])
     return b"%d-%d" % (rng.randrange(8), rng.randrange(3)) if rng.random() < 0.8 else b"%d" % rng.randrange(8)
 
 
@@ -90,3 +87,29 @@ def bound(rng):
 def fields(rng):
     pairs = [b"%s" % word for _ in range(rng.randrange(1, 4)) for word in (rng.choice([b"a", b"b"]), rng.choice([b"1", b"", b"text", b"x" * 70]))]
     return pairs[:-1] if rng.random() < 0.03 else pairs
+
+
+class CappedStreamCommands:
+    """Streams of many nodes, with entries of all sizes, which are only ever trimmed with ~."""
+    # Exempt by docs/redis-compatibility.md: "After XDEL or exact trimming, the nodes may end at other entries than in Redis."
+
+    def __init__(self, keys, rng):
+        self.keys = keys[:2]
+        self.value_bytes_max = rng.choice([3, 30, 100, 700, 5000])
+        self.ms = 0
+
+    def command(self, rng):
+        key = rng.choice(self.keys)
+        self.ms += rng.choice([1, 1, 1, 100, 10**5])
+        trim = [b"MAXLEN", b"~", b"%d" % rng.choice([1, 10, 120])] if rng.random() < 0.8 else [b"MINID", b"~", b"%d" % rng.randrange(self.ms)]
+        trim += [b"LIMIT", b"%d" % rng.choice([0, 5, 150])] * (rng.random() < 0.1)
+        if rng.random() < 0.15:
+            return [b"XLEN", key] if rng.random() < 0.8 else [b"XTRIM", key, *trim]
+        names = [b"kind", b"data"] if rng.random() < 0.9 else rng.choices([b"kind", b"7", b"n" * 70], k=rng.randrange(1, 4))
+        identity = b"%d-%d" % (self.ms, rng.choice([0, 0, 5, 300]))
+        return [b"XADD", key, *trim * (rng.random() < 0.5), identity, *(word for name in names for word in (name, self.value(rng)))]
+
+    def value(self, rng):
+        if rng.random() < 0.3:
+            return b"%d" % (rng.randrange(-(2**63), 2**63) >> rng.randrange(64))
+        return b"v" * rng.randrange(self.value_bytes_max)

@@ -13,13 +13,10 @@ EXPIRE_OPTIONS = b"nx xx gt lt foo".split()
 LCS_OPTIONS = b"len idx minmatchlen withmatchlen".split()
 WITH_A_TIME = b"ex px exat pxat minmatchlen db".split()
 
-# A key is gone at its deadline, in Redis one millisecond later. Multiples of these steps, and a clock that gains one
-# millisecond on them at each advance, do not meet at that very millisecond.
-# Exempt by docs/redis-compatibility.md: "A key disappears exactly at its expiry time, one millisecond earlier than in Redis."
-TIME_STEP_MS = 50
 TIMES = [b"1", b"2", b"50", b"100", b"5000", b"1700000005"]
 NO_TIMES = [b"0", b"-1", b"9223372036854775807", b"-9223372036854775808", b"9223372036854775808", b"1.5", b"abc", b"", b"+1"]
-ADVANCES = [1, 51, 101, 501, 1001, 5001]
+# They often meet a deadline to the millisecond, in which a key still lives.
+ADVANCES = [1, 1, 2, 50, 100, 499, 1000, 5000]
 
 
 def case(rng, word):
@@ -41,16 +38,14 @@ def random_value(rng):
     return bytes(rng.choices(b"abcxyz\x00\xff\r\n", k=rng.choice([0, 1, 3, 20, 44, 45, 200, 1024, 1500])))
 
 
-def random_time(rng, word):
+def random_time(rng):
     if rng.random() < 0.2:
         return rng.choice(NO_TIMES)
-    in_ms = word in (b"px", b"pxat") or word.startswith(b"P")
-    return rng.choice(TIMES[2:] if in_ms else TIMES)
+    return rng.choice(TIMES)
 
 
 def timed(rng, names, key):
-    name = rng.choice(names)
-    return [name, key, random_time(rng, name)]
+    return [rng.choice(names), key, random_time(rng)]
 
 
 def random_options(rng, words):
@@ -59,16 +54,13 @@ def random_options(rng, words):
         word = rng.choice(words)
         options.append(word.upper() if rng.random() < 0.5 else word)
         if word in WITH_A_TIME and rng.random() < 0.95:
-            options.append(b"0" if word == b"db" else random_time(rng, word))
+            options.append(b"0" if word == b"db" else random_time(rng))
     return options
 
 
 def random_pattern(rng, tag):
-    """Any but "**" and longer, which in Redis alone does not match the empty key."""
     pattern = b"".join(rng.choice(PATTERN_PARTS) for _ in range(rng.randrange(7)))
-    pattern = tag * (rng.random() < 0.8) + pattern
-    # Exempt by docs/redis-compatibility.md: "** also matches a key whose name is the empty string."
-    return pattern if pattern.strip(b"*") else pattern[:1]
+    return tag * (rng.random() < 0.8) + pattern
 
 
 class StringCommands:

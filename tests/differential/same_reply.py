@@ -29,8 +29,9 @@ def same_reply(exchange, before, after):
     if name.startswith(b"Z") and without_minus_zero(ours) == without_minus_zero(theirs):
         return True
     # Exempt by docs/redis-compatibility.md: "has the encoding listpackex only while one of its fields has an expiry time"
+    # Exempt by docs/redis-compatibility.md: "A list that has shrunk may become a listpack earlier than in Redis."
     if name == b"OBJECT":
-        return (parse(ours), parse(theirs)) == (b"listpack", b"listpackex")
+        return parse(ours) == b"listpack" and parse(theirs) in (b"listpackex", b"quicklist")
     # Exempt by docs/redis-compatibility.md: "Where Redis does not specify the order of a reply or the value of a cursor"
     if name == b"KEYS":
         return same_elements(ours, theirs)
@@ -70,7 +71,7 @@ def same_reply(exchange, before, after):
 
 
 def without_minus_zero(reply):
-    # Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
+    # Exempt by docs/redis-compatibility.md: "the sign of a zero may differ in a set that is a skiplist for another reason"
     return reply.replace(b"$2\r\n-0\r\n", b"$1\r\n0\r\n").replace(b",-0\r\n", b",0\r\n")
 
 
@@ -99,9 +100,10 @@ def same_distances(ours, theirs):
 
 
 def is_table(exchange, *witnesses):
-    """Whether one of them is the OBJECT ENCODING of the same key, and says so."""
+    """Whether one of them is the OBJECT ENCODING of the same key, and says so. A set of strings counts as one."""
     asked = [b"OBJECT", b"ENCODING", exchange.args[1]]
-    return any(w and w.args == asked and b"hashtable" in (parse(w.ours), parse(w.theirs)) for w in witnesses)
+    unordered = {b"hashtable", b"listpack"} if exchange.args[0].upper().startswith(b"S") else {b"hashtable"}
+    return any(w and w.args == asked and any(parse(reply) in unordered for reply in (w.ours, w.theirs)) for w in witnesses)
 
 
 def grouped(elements, size):

@@ -19,6 +19,6 @@ def whole_iteration(side, command, as_compared):
         cursor, elements = parse(as_compared(command, reply))
         found.update(zip(*[iter(elements)] * size))
         if cursor == b"0":
-            # Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
+            # Exempt by docs/redis-compatibility.md: "the sign of a zero may differ in a set that is a skiplist for another reason"
             return sorted((e[0], b"0") if name == b"ZSCAN" and e[1] == b"-0" else e for e in found)
     return f"an iteration that did not end in {TURNS_MAX} turns"

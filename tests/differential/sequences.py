@@ -14,12 +14,13 @@ from random_mistakes import mistaken
 from random_newer import NEWER_COMMANDS, VALKEY_TYPES
 from random_scripts import ScriptCommands
 from random_sorts import SortCommands
-from random_streams import StreamCommands
-from random_strings import ADVANCES, TIME_STEP_MS, StringCommands
+from random_streams import CappedStreamCommands, StreamCommands
+from random_strings import ADVANCES, StringCommands
 from random_zsets import ZsetCommands
 
 LENGTH = 500
 TYPES = ("string", "list", "hash", "set", "zset", "geo", "sort", "bitmap", "hyperloglog", "stream", "dumps", "mixed", "mistakes", "transactions", "scripts")
+TYPES += ("capped",)
 # By the release that they are compared with.
 TYPES_OF = {
     "redis7": TYPES,
@@ -44,8 +45,6 @@ _NOT_IN_TRANSACTIONS = (b"KEYS", b"SCAN", b"RANDOMKEY", b"DBSIZE", b"OBJECT", b"
 # How often one begins, in the types that have some.
 _TRANSACTIONS = {"transactions": 0.2, "scripts": 0.05}
 _ALL_BITS = 1 << 32
-_WITH_MILLISECONDS = (b"SET", b"GETEX", b"PSETEX", b"PEXPIRE", b"PEXPIREAT")
-_TIMES_MAX = 10**15
 # Exempt by docs/redis-compatibility.md: "Option names do not end at a NUL byte."
 _OPTION_AND_NUL = re.compile(rb"(xx|nx|ex|px)\0", re.IGNORECASE)
 # Exempt by docs/redis-compatibility.md: "with a value below -4611686018427387904 gives the field's smallest value"
@@ -119,6 +118,8 @@ def commands_of(rng, of_type, keys, tag, version, calm):
     """
     if of_type in NEWER_COMMANDS:
         return functools.partial(NEWER_COMMANDS[of_type](keys, rng), rng)
+    if of_type == "capped":
+        return functools.partial(CappedStreamCommands(keys, rng).command, rng)
     own = {kind: [tag + kind.encode() + b"%d" % i for i in range(3)] * calm for kind in TYPES}
     keys_of = lambda kind: own[kind] * 6 + keys
     everything = [key for of_kind in own.values() for key in of_kind] + keys
@@ -139,10 +140,9 @@ def commands_of(rng, of_type, keys, tag, version, calm):
     kinds["geo"] = GeoCommands(keys_of("geo"), rng).command
     kinds["hyperloglog"] = HyperLogLogCommands(keys_of("hyperloglog")).command
     kinds["scripts"] = ScriptCommands(everything, own, lambda: comparable(rng, in_scripts, version)).command
-    # Random picks and members without order could not be told from mistakes. Bitmaps:
-    # Exempt by docs/redis-compatibility.md: "in Redis, but not in Ringhold. A failed BITFIELD that creates its key counts as a change in Ringhold"
+    # Random picks and members without order could not be told from mistakes.
     if of_type == "transactions":
-        several = [kinds[kind] for kind in ("string", "list")]
+        several = [kinds[kind] for kind in ("string", "list", "bitmap")]
 
     def draw():
         # Exempt by docs/redis-compatibility.md: "does not cache its result in the key"
@@ -151,10 +151,6 @@ def commands_of(rng, of_type, keys, tag, version, calm):
         if of_type in kinds:
             return kinds[of_type](rng)
         args = rng.choice(several)(rng)
-        # Exempt by docs/redis-compatibility.md: "an LTRIM that removes nothing counts as a change in Redis"
-        # Exempt by docs/redis-compatibility.md: "after GETEX … PERSIST on a watched key that has no time to live"
-        while of_type == "transactions" and args[0].upper() in (b"LTRIM", b"GETEX"):
-            args = rng.choice(several)(rng)
         return mistaken(rng, args, keys) if of_type == "mistakes" and rng.random() < 0.6 else args
 
     return draw
@@ -177,23 +173,10 @@ def is_comparable(args):
         numbers = list(map(number_of, args[2:]))
         saturates = any(arg.upper() == b"SAT" for arg in args)
         return not any(_BITS_MAX < n < _ALL_BITS or saturates and n < _SATURATES_WRONG for n in numbers)
-    # Exempt by docs/redis-compatibility.md: "A key disappears exactly at its expiry time, one millisecond earlier than in Redis."
-    if name in _WITH_MILLISECONDS:
-        return all(number_of(ms) % TIME_STEP_MS == 0 or not 0 < number_of(ms) < _TIMES_MAX for ms in milliseconds(args))
     # Exempt by docs/redis-compatibility.md: "Refused unless it names the selected database"
     if name == b"COPY":
         return not any(word.upper() == b"DB" and 0 < number_of(after) < 16 for word, after in zip(args[3:], args[4:]))
-    # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart"
-    if name == b"LPOS":
-        return b"-9223372036854775808" not in args
     return True
-
-
-def milliseconds(args):
-    """What may be a time among the arguments of a command with such times."""
-    if args[0].upper() not in (b"SET", b"GETEX"):
-        return args[2:3]
-    return [after for word, after in zip(args, args[1:]) if word.upper() in (b"PX", b"PXAT")]
 
 
 def is_short_form(name, args):

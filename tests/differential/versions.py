@@ -1,7 +1,8 @@
-"""What a comparison allows for each version of Redis. Ringhold answers as 7.4, keeps some replies of 7.0, and has commands of 8.8."""
+"""What a comparison allows for each version of Redis. Ringhold answers as 7.4, and has commands of 8.8."""
 
 import re
 
+from harness.cluster import key_slot
 from replies import is_error
 
 
@@ -30,33 +31,36 @@ class Version:
         return False
 
 
+def group_read(args):
+    """The group, the consumer and the keys of an XREADGROUP; no keys for any other command."""
+    words = [word.upper() for word in args]
+    if words[0] != b"XREADGROUP" or b"GROUP" not in words[:-2] or b"STREAMS" not in words:
+        return [], []
+    names, streams = (args[words.index(word) + 1 :] for word in (b"GROUP", b"STREAMS"))
+    return names[:2], streams[: len(streams) // 2]
+
+
+def has_huge_index(args):
+    # Exempt by docs/redis-compatibility.md: "Redis cuts the index to 32 bits"
+    return args[0].upper() == b"LSET" and len(args) > 2 and re.match(rb"-?\d{10}", args[2]) is not None
+
+
 class Redis70(Version):
     """What Redis has changed since is compared with 7.4."""
 
     # Exempt by docs/redis-compatibility.md: "answers as Redis 7.4"
     _PROGRESS = re.compile(rb"(\nentries-read|\nlag|\nidle|\nseen-time)\r\n[^\r]+")
-
-    def as_compared(self, args, reply):
-        return self._PROGRESS.sub(rb"\1\r\n_", reply) if args[0].upper() == b"XINFO" else reply
-
-    def has_diverged(self, ours):
-        return ours.startswith(b"-ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
-
-
-class Redis74(Version):
-    # Exempt by docs/redis-compatibility.md: "Scores, coordinates, and numbers in redis.call are written as by %.17g"
-    _WITH_SCORES = (b"Z", b"BZ", b"GEO", b"EVAL", b"FCALL", b"EXEC")
+    _WITH_SCORES = (b"Z", b"BZ", b"EVAL", b"FCALL", b"EXEC")
     _NUMBER = re.compile(rb"(?:^|(?<=\r\n))(\$\d+\r\n|,)(-?(?:\d+\.\d+(?:e[-+]\d+)?|\d+e[-+]\d+|\d{17,}|nan))(?=\r\n)")
-    # Exempt by docs/redis-compatibility.md: "XINFO CONSUMERS has no field inactive, and XINFO STREAM FULL has no field active-time."
     _CONSUMER = re.compile(
         rb"[*%]\d+\r\n(\$4\r\nname\r\n\$\d+\r\n[^\r]*\r\n)(\$7\r\npending\r\n:\d+\r\n)?(\$\d+\r\n(?:idle|seen-time)\r\n:\d+\r\n)"
         rb"(?:\$\d+\r\n(?:inactive|active-time)\r\n:-?\d+\r\n)?"
     )
-    # Exempt by docs/redis-compatibility.md: "OBJECT ENCODING follows 7.0's rules, and never says listpack for a set or a list."
-    _ENCODING = re.compile(rb"\$\d\r\n(?:listpack|intset|quicklist|hashtable|skiplist)\r\n")
-    # Exempt by docs/redis-compatibility.md: "Arguments are checked as in Redis 7.0, and errors have the same text as there."
+    # Sets and lists had no listpacks.
+    _ENCODING = re.compile(rb"\$\d\r\n(?:listpack|intset|quicklist|hashtable)\r\n")
     _REWORDED = {
         b"-ERR Unbalanced XREAD list": b"-ERR Unbalanced 'xread",
+        b"-ERR Invalid stream ID": b"-ERR The + ID is meaningless",
         b"-ERR wrong number of arguments for 'zrank'": b"-ERR syntax error",
         b"-ERR wrong number of arguments for 'zrevrank'": b"-ERR syntax error",
         b"-ERR Invalid debug level": b"-ERR Invalid log level",
@@ -68,43 +72,27 @@ class Redis74(Version):
     _CHECKED = {
         b"SCAN": (slice(1, 2), rb"\d*[a-z\d]"),
         **dict.fromkeys((b"HSCAN", b"SSCAN", b"ZSCAN"), (slice(2, 3), rb"\d*[a-z\d]")),
-        **dict.fromkeys((b"LREM", b"LSET"), (slice(2, 3), rb"(?!-?\d{10}).*")),
+        **dict.fromkeys((b"LREM", b"LPOS"), (slice(2, None), rb"(?s)(?!.*-9223372036854775808).*")),
         b"BITCOUNT": (slice(2, None), rb"N N( bit| byte)?"),
         b"BITPOS": (slice(3, None), rb"N( N( bit| byte)?)?"),
     }
 
     def has_alike(self, args):
-        name = args[0].upper()
-        if name == b"EVAL":
-            # Exempt by docs/redis-compatibility.md: "Scripts cannot call WAIT or WAITAOF."
-            # Redis 7.4.7 breaks the protocol if a script raises an error with a line break.
-            return not re.search(rb"'wait'| 0 wait |^error\(.*\\r\\n", b" ".join(args[1:]))
-        # Exempt by docs/redis-compatibility.md: "it also has the newer commands of Redis 8.8 and Valkey 9.1"
-        if name in (b"HSETEX", b"HGETEX", b"HGETDEL"):
-            return False
-        # Exempt by docs/redis-compatibility.md: "Options may come in any order."
-        if re.fullmatch(rb"HP?EXPIRE(AT)?", name):
-            return not {b"NX", b"XX", b"GT", b"LT"} & {word.upper() for word in args[4:]}
-        where, form = self._CHECKED.get(name, (slice(0), b""))
+        where, form = self._CHECKED.get(args[0].upper(), (slice(0), b""))
         return not args[where] or re.fullmatch(form.replace(b"N", rb"(0|-?[1-9]\d{0,17})"), b" ".join(args[where]).lower()) is not None
 
     def preparations(self, args):
-        # Exempt by docs/redis-compatibility.md: "A read or claim that finds nothing creates no consumer."
-        words = [word.upper() for word in args]
-        if words[0] in (b"XCLAIM", b"XAUTOCLAIM") and len(args) > 3:
+        """A read or claim that found nothing created no consumer."""
+        if args[0].upper() in (b"XCLAIM", b"XAUTOCLAIM") and len(args) > 3:
             return [[b"XGROUP", b"CREATECONSUMER", *args[1:4]]]
-        if words[0] != b"XREADGROUP" or b"GROUP" not in words[:-2] or b"STREAMS" not in words:
-            return []
-        names, streams = (args[words.index(word) + 1 :] for word in (b"GROUP", b"STREAMS"))
-        keys = streams[: len(streams) // 2]
-        # Exempt by docs/redis-compatibility.md: "still resets its consumer's idle in the other streams"
-        attempts = [[b"XCLAIM", key, *names[:2], b"0", b"0-0"] for key in keys if len(keys) > 1]
-        return [[b"XGROUP", b"CREATECONSUMER", key, *names[:2]] for key in keys] + attempts
+        names, keys = group_read(args)
+        return [[b"XGROUP", b"CREATECONSUMER", key, *names] for key in keys]
 
     def as_compared(self, args, reply):
         name = args[0].upper()
         if name == b"XINFO":
-            return self._CONSUMER.sub(lambda found: (b"*6\r\n" if found[2] else b"*8\r\n") + b"".join(found.groups(b"")), reply)
+            reply = self._CONSUMER.sub(lambda found: (b"*6\r\n" if found[2] else b"*8\r\n") + b"".join(found.groups(b"")), reply)
+            return self._PROGRESS.sub(rb"\1\r\n_", reply)
         return self._NUMBER.sub(self._shortest, reply) if name.startswith(self._WITH_SCORES) else reply
 
     @staticmethod
@@ -114,10 +102,33 @@ class Redis74(Version):
 
     def excuses(self, args, ours, theirs):
         if is_error(ours):
-            return any(ours.startswith(old) and theirs.startswith(new) for old, new in self._REWORDED.items())
+            return any(theirs.startswith(old) and ours.startswith(new) for old, new in self._REWORDED.items())
         if self._ENCODING.sub(b"?", ours) == self._ENCODING.sub(b"?", theirs):
             return True
-        return args[0].upper() == b"EVAL" and (ours, theirs) == (b"$2\r\n-0\r\n", b"$1\r\n0\r\n")  # see _NUMBER
+        return args[0].upper() == b"EVAL" and (ours, theirs) == (b"$1\r\n0\r\n", b"$2\r\n-0\r\n")
+
+    def has_diverged(self, ours):
+        return ours.startswith(b"-ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
+
+
+class Redis74(Version):
+    def has_alike(self, args):
+        name = args[0].upper()
+        if name == b"EVAL":
+            # Redis 7.4.7 breaks the protocol if a script raises an error with a line break.
+            return not re.search(rb"^error\(.*\\r\\n", b" ".join(args[1:]))
+        # Exempt by docs/redis-compatibility.md: "it also has the newer commands of Redis 8.8 and Valkey 9.1"
+        if name in (b"HSETEX", b"HGETEX", b"HGETDEL"):
+            return False
+        # Exempt by docs/redis-compatibility.md: "Options may come in any order."
+        if re.fullmatch(rb"HP?EXPIRE(AT)?", name):
+            return not {b"NX", b"XX", b"GT", b"LT"} & {word.upper() for word in args[4:]}
+        return not has_huge_index(args)
+
+    def preparations(self, args):
+        names, keys = group_read(args)
+        # Exempt by docs/redis-compatibility.md: "still resets its consumer's idle in the other streams"
+        return [[b"XCLAIM", key, *names, b"0", b"0-0"] for key in keys if len(set(map(key_slot, keys))) > 1]
 
 
 class Redis8(Version):

@@ -62,7 +62,7 @@ class KeyEncoder {
     UnixMs deadline_shift = 0;  // How far the server's clock is ahead of the cluster's.
   };
   explicit KeyEncoder(const Options& options)
-      : options_(options), values_(options.abilities.has_stream_producers) {}
+      : options_(options), values_(options.abilities.newest_stream_form) {}
 
   // Adds a record, which is a key or a piece of a large key. Returns the encoded key if this record is its
   // last piece, unless the value is an empty collection.

@@ -120,7 +120,7 @@ std::uint64_t stream_overhead_bytes(const Record& record, const RedisAbilities& 
   constexpr std::uint64_t kStreamBytes = 96;
   constexpr std::uint64_t kGroupBytes = 144;
   constexpr std::uint64_t kConsumerBytes = 72;
-  const std::uint64_t pending_bytes = server.has_stream_producers ? 136 : 40;
+  const std::uint64_t pending_bytes = server.newest_stream_form == rdb::Form::kStream5 ? 136 : 40;
   std::uint64_t bytes = record.is_first ? kStreamBytes : 0;
   for (const std::string_view encoded : record.items) {
     const std::optional<StreamItem> item = decode_stream_item(encoded);

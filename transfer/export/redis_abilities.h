@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "common/formats/rdb_forms.h"
 #include "transfer/export/limits.h"
 
 namespace ringhold::transfer {
@@ -22,7 +23,7 @@ struct CompactBounds {
 struct RedisAbilities {
   bool has_field_deadlines = false;
   bool has_documents = false;
-  bool has_stream_producers = false;  // True for Redis 8.8, which has XADD IDMP and XNACK.
+  rdb::Form newest_stream_form = rdb::Form::kStream2;
   LuaGlobals lua;
   std::size_t argument_bytes_max = limits::kRedisArgumentBytesMax;
   std::size_t request_bytes_max = limits::kRedisRequestBytesMax;  // The maximum size of one transaction.

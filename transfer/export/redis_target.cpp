@@ -194,7 +194,8 @@ void RedisTarget::read_release() {
   abilities_.packs_field_deadlines = !is_valkey;
   // Older releases have no listpacks for sets.
   if (release < 702) abilities_.sets.items = 0;
-  abilities_.has_stream_producers = !is_valkey && release >= 808;
+  if (release >= 702)
+    abilities_.newest_stream_form = !is_valkey && release >= 808 ? rdb::Form::kStream5 : rdb::Form::kStream3;
 }
 
 // Hosted services have no CONFIG. They are taken to have the defaults.

@@ -142,7 +142,6 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
     return {};
   }
   const std::string_view error = run_handler_of(call, row);
-  if (error.empty() && row.id == CommandId::kXclaim) return create_claiming_consumer(call);
   if (error.empty()) return {};
   if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
     return count_failure(call, error);
@@ -237,12 +236,6 @@ std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& r
   if (!run_nested(row, context)) return "ERR this command cannot be replayed";
   const std::string_view text = reply_.view();
   return text.starts_with('-') ? text.substr(1, text.find('\r') - 1) : std::string_view();
-}
-
-// From Redis 7.2 on, XCLAIM creates its consumer even if it claims nothing.
-Result<void> AofReplay::create_claiming_consumer(const Call& call) {
-  const std::string_view words[] = {"XGROUP", "CREATECONSUMER", call.words[1], call.words[2], call.words[3]};
-  return dispatch({call.database, words, call.store});
 }
 
 Result<void> AofReplay::swap_databases(const Call& call) {

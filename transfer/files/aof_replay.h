@@ -60,7 +60,6 @@ class AofReplay final : public AofSink {
   bool execute_translated(const Call& call);
   // Runs the command, and returns its error reply, or an empty string on success.
   std::string_view run_handler_of(const Call& call, const CommandRow& row);
-  Result<void> create_claiming_consumer(const Call& call);
   Result<void> swap_databases(const Call& call);
   Result<void> move_key(const Call& call);
   Result<void> copy_key(const Call& call);

@@ -93,6 +93,12 @@ bool ExportedStream::add(std::string_view bytes) {
       if (state_.groups.empty()) return false;
       state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
       return consumer_indexes_.emplace(item->consumer, consumer_indexes_.size()).second;
+    case StreamItem::Kind::kActiveTime: {
+      const auto consumer = consumer_indexes_.find(item->consumer);
+      if (consumer == consumer_indexes_.end()) return false;
+      state_.groups.back().consumers[consumer->second].active_at = item->time;
+      return true;
+    }
     case StreamItem::Kind::kProducerMarks: {
       const ProducerMarks& marks = item->producer_marks;
       state_.producers = {marks.seconds, marks.entries_per_producer_max, marks.added, marks.duplicates};
@@ -115,11 +121,16 @@ bool ExportedStream::add(std::string_view bytes) {
   return true;
 }
 
-void ExportedStream::finish(rdb::Writer& out, bool is_for_redis88) {
-  has_losses_ = !is_for_redis88 && form() == rdb::Form::kStream5;
+void ExportedStream::finish(rdb::Writer& out, rdb::Form newest_form) {
+  has_losses_ = newest_form < rdb::Form::kStream5 && form() == rdb::Form::kStream5;
   if (has_losses_) {
     state_.producers.reset();
     for (rdb::Group& group : state_.groups) group.assign_released_to_unnamed_consumer();
+  }
+  if (form() > newest_form) {
+    for (rdb::Group& group : state_.groups) {
+      for (rdb::Consumer& consumer : group.consumers) consumer.active_at.reset();
+    }
   }
   writer_.finish(state_, out);
 }
@@ -135,14 +146,14 @@ bool ExportedStream::add_entry(const rdb::EntryId& id, std::string_view encoded)
   return true;
 }
 
-bool ExportedValue::add(const Record& record, bool is_for_redis88) {
+bool ExportedValue::add(const Record& record, rdb::Form newest_stream_form) {
   count += exported_count(record);
   if (record.has_field_deadlines) return add_timed_items(record);
   if (record.type != ValueType::kStream) return export_items(record, body);
   for (const std::string_view item : record.items) {
     if (!stream.add(item)) return false;
   }
-  if (record.is_last) stream.finish(body, is_for_redis88);
+  if (record.is_last) stream.finish(body, newest_stream_form);
   return true;
 }
 
@@ -173,7 +184,7 @@ Result<std::optional<ExportedValue>> ExportedValues::add(const Record& record) {
   if (Result<void> paired = check_pairs(record); !paired) return paired.error();
   const auto [place, is_new] = incomplete_values_.try_emplace({record.database, std::string(record.key)});
   if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
-  if (!place->second.add(record, is_for_redis88_))
+  if (!place->second.add(record, newest_stream_form_))
     return cannot_export(record.key, "its items are malformed");
   if (!record.is_last) return std::optional<ExportedValue>();
   return std::optional(std::move(incomplete_values_.extract(place).mapped()));

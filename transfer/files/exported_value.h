@@ -39,9 +39,10 @@ class ExportedStream {
  public:
   // Adds one encoded StreamItem. Returns false if the item is malformed or out of order.
   bool add(std::string_view bytes);
-  // Writes the stream in form(). Only Redis 8.8 has idempotent producers, and pending entries that XNACK has
-  // released. Unless `is_for_redis88` is true, the stream loses these, and has_losses() then returns true.
-  void finish(rdb::Writer& out, bool is_for_redis88);
+  // Writes the stream in form(), which is at most `newest_form`. Below Form::kStream5, the stream loses its idempotent
+  // producers and its released entries, and has_losses() then returns true. Below Form::kStream3, the server knows no
+  // active times of consumers.
+  void finish(rdb::Writer& out, rdb::Form newest_form);
   rdb::Form form() const { return state_.form(); }
   bool has_losses() const { return has_losses_; }
   bool has_unportable_field() const { return writer_.has_unportable_field(); }
@@ -61,7 +62,7 @@ class ExportedStream {
 // One key's value, which is assembled from the key's records.
 struct ExportedValue {
   // These two functions add the record's items, and return false if the items are malformed.
-  bool add(const Record& record, bool is_for_redis88);
+  bool add(const Record& record, rdb::Form newest_stream_form);
   bool add_timed_items(const Record& record);
   // Removes the hash fields that have expired at `now`, and resets `earliest_expiry`, so that the other
   // fields are exported without an expiry.
@@ -81,7 +82,7 @@ struct ExportedValue {
 class ExportedValues {
  public:
   // See ExportedStream::finish().
-  explicit ExportedValues(bool is_for_redis88) : is_for_redis88_(is_for_redis88) {}
+  explicit ExportedValues(rdb::Form newest_stream_form) : newest_stream_form_(newest_stream_form) {}
 
   // Returns the value if this record completes it.
   Result<std::optional<ExportedValue>> add(const Record& record);
@@ -89,7 +90,7 @@ class ExportedValues {
   Result<void> check_all_complete() const;
 
  private:
-  bool is_for_redis88_;
+  rdb::Form newest_stream_form_;
   std::map<std::pair<SourceDatabase, std::string>, ExportedValue> incomplete_values_;
 };
 

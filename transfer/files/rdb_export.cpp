@@ -18,6 +18,11 @@ constexpr std::size_t kExportPieceBytes = limits::kMiB;
 // Servers begin their files with another field: their version.
 constexpr std::string_view kFirstExportedField = "ctime";
 
+rdb::Form newest_stream_form(std::optional<rdb::Dialect> dialect) {
+  if (!dialect) return rdb::Form::kStream2;
+  return dialect == rdb::Dialect::kValkey ? rdb::Form::kStream3 : rdb::Form::kStream5;
+}
+
 class RdbFileExport final : public RdbExport {
  public:
   RdbFileExport(Write write, UnixMs created_at, RdbExportOptions options)
@@ -25,7 +30,7 @@ class RdbFileExport final : public RdbExport {
         created_at_(created_at),
         options_(std::move(options)),
         is_for_valkey_(options_.dialect == rdb::Dialect::kValkey),
-        values_(/*is_for_redis88=*/!is_for_valkey_) {
+        values_(newest_stream_form(options_.dialect)) {
     out_.raw(is_for_valkey_ ? fmt::format("VALKEY{:03}", rdb::kFirstValkeyVersion)
                             : fmt::format("REDIS{:04}", rdb::kVersion));
     out_.opcode(rdb::Opcode::kField);
@@ -69,6 +74,10 @@ class RdbFileExport final : public RdbExport {
     if (first_timed_hash_)
       add(fmt::format("fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later",
                       *first_timed_hash_));
+    if (first_active_stream_ && !is_for_valkey_)
+      add(fmt::format(
+          "consumers of the stream \"{}\" have active times, so the file needs Redis 7.2 or later",
+          *first_active_stream_));
     if (first_newest_stream_)
       add(fmt::format(
           "the stream \"{}\" has idempotent IDs or released entries, so the file needs Redis 8.8 or later",
@@ -96,7 +105,7 @@ class RdbFileExport final : public RdbExport {
       return Misfit{IncompatibilityKind::kFieldDeadlines, "its fields have expiry times",
                     "say --format redis for Redis 7.4 or later, --format valkey for Valkey 9, "
                     "--no-field-deadlines to let the fields last for ever"};
-    if (value.stream.form() == rdb::Form::kStream5)
+    if (value.stream.has_losses())
       return Misfit{IncompatibilityKind::kNotExact,
                     "it has idempotent IDs, or entries that XNACK has released",
                     "say --format redis for Redis 8.8 or later, --format valkey for Valkey 9, export to a "
@@ -117,6 +126,8 @@ class RdbFileExport final : public RdbExport {
     }
     if (value.stream.form() == rdb::Form::kStream5 && !first_newest_stream_)
       first_newest_stream_ = printable(record.key);
+    if (value.stream.form() == rdb::Form::kStream3 && !first_active_stream_)
+      first_active_stream_ = printable(record.key);
     if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = record.key;
     if (!begin_key(record, value.count, value.earliest_expiry, value.stream.form())) return {};
     if (record.has_field_deadlines) return write_fields(value);
@@ -191,6 +202,7 @@ class RdbFileExport final : public RdbExport {
   std::uint64_t checksum_ = 0;                 // The checksum of the bytes flushed so far.
   SourceDatabase database_ = kOneRedisSource;  // Initially, no database is selected.
   ExportedValues values_;
+  std::optional<std::string> first_active_stream_;
   std::optional<std::string> first_newest_stream_;
   std::optional<std::string> first_timed_hash_;
   std::optional<std::string> first_document_;

@@ -166,8 +166,6 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   }
 
   void warn_of(const rdb::StreamLosses& losses) {
-    if (losses.active_times)
-      warn("streams lose the times when their consumers were last active (inactive in XINFO)");
     if (losses.wrong_length)
       warn("streams whose length (XLEN) was wrong at the source get the number of their entries");
   }
@@ -224,6 +222,10 @@ class RdbRecordMaker final : public rdb::FileVisitor {
       item.time = consumer.seen_at;
       item.rest = consumer.name;
       if (!add(item)) return false;
+      if (consumer.active_at &&
+          !add(StreamItem{
+              .kind = StreamItem::Kind::kActiveTime, .consumer = item.consumer, .time = *consumer.active_at}))
+        return false;
     }
     for (const rdb::Pending& pending : group.pending) {
       item = item_of(StreamItem::Kind::kPending, pending.id);

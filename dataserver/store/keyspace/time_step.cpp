@@ -35,8 +35,11 @@ void step_fields(Store& store, const HashedKey& key, Place place, const TimeStep
 }
 
 void step_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, const TimeStep& step) {
-  for (const auto& [name, consumer] : group.consumers())
+  for (const auto& [name, consumer] : group.consumers()) {
     group.set_seen_at(consumer.number, stepped(consumer.seen_at, step));
+    if (consumer.active_at >= 0)
+      stream.set_active_at(group, consumer.number, stepped(consumer.last_active(), step));
+  }
   std::vector<PendingEntry> entries;
   group.pending().walk(0, ListEnd::kBack, [&entries](const ItemById& item) {
     entries.push_back(StreamGroup::read_pending(item));

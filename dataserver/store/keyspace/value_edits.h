@@ -61,6 +61,8 @@ struct ValueEdit {
     kClearProduced = 26,
     // JSON documents. One edit covers a whole command, so the text is valid JSON after every edit.
     kSplice = 27,  // numbers: offset, bytes removed, previous size; value: bytes added
+    // Consumer groups, from kLevelOfSameResults on.
+    kConsumerActive = 28,  // numbers: consumer's number, StreamConsumer::active_at
   };
 
   Kind kind = kDeadline;

@@ -43,7 +43,9 @@ def carry(source, target, same_encodings):
         payload = source.dump(key)
         assert target.restore(key, 0, payload), key
         assert contents(target, key) == contents(source, key), key
-        assert not same_encodings or target.object("encoding", key) == source.object("encoding", key), key
+        # Redis 7.0 has no listpacks for lists and sets.
+        if same_encodings and source.type(key) not in (b"list", b"set"):
+            assert target.object("encoding", key) == source.object("encoding", key), key
     assert len(keys) > 30
 
 

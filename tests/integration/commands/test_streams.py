@@ -364,6 +364,18 @@ ATTEMPTS = {
 
 
 @case(variants={"cache": lambda: Cluster(2), "durable": lambda: ReplicatedCluster(1, 2)})
+def a_consumer_that_finds_nothing_is_created(make):
+    with make() as cluster, cluster.proxy.connect() as client:
+        for stream in ("orders", "refunds"):
+            assert client.command("XGROUP", "CREATE", stream, GROUP, "$", "MKSTREAM") == "OK"
+        for words in ATTEMPTS.values():
+            assert not isinstance(client.command(*words), Exception), words
+        for stream, names in (("orders", ATTEMPTS), ("refunds", ["wait_twice"])):
+            inactive = {one[1].decode(): one[7] for one in client.command("XINFO", "CONSUMERS", stream, GROUP)}
+            assert inactive == dict.fromkeys(names, -1), inactive
+
+
+@case(variants={"cache": lambda: Cluster(2), "durable": lambda: ReplicatedCluster(1, 2)})
 def a_consumer_that_finds_nothing_is_not_idle(make):
     with make() as cluster, cluster.proxy.connect() as client:
         def idle_times():

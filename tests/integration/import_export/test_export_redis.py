@@ -5,7 +5,7 @@ import random
 from harness import certs, workspace
 from harness.case import case
 from harness.cluster import Cluster, durable_standalone, standalone
-from harness.keyspace import FAR_DEADLINE, LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fill, send
+from harness.keyspace import FAR_DEADLINE, LIBRARY, ask, ballast, compare, contents, expect_same, expect_untouched, fields, fill, send
 from harness.redis_releases import RealRedis
 from harness.replicas import ReplicatedCluster
 from harness.terminal import Terminal
@@ -63,6 +63,23 @@ def each_release_takes_all_that_it_can_hold(release):
         done(node, "export", target.url, "--finish")
         expect_same(contents(target), expected)
         done(node, "verify", target.url)
+
+
+def active_times(server):
+    [group] = map(fields, fields(ask(server, "XINFO", "STREAM", "jobs", "FULL"))[b"groups"])
+    return {consumer[b"name"]: consumer[b"active-time"] for consumer in map(fields, group[b"consumers"])}
+
+
+@case(timeout=120, variants=NEWER)
+def active_times_of_consumers_go_there_and_back(release):
+    with durable_standalone() as source, standalone() as third, RealRedis(release, *STRICT) as target:
+        send(source, ("XADD", "jobs", 1, "f", "v"), ("XGROUP", "CREATE", "jobs", "g", 0))
+        send(source, *(("XREADGROUP", "GROUP", "g", name, "STREAMS", "jobs", ">") for name in ("worker", "idle")))
+        expected = active_times(source)
+        assert expected[b"idle"] == -1 < expected[b"worker"], expected
+        done(source, "export", target.url)
+        done(third, "import", target.url)
+        assert active_times(target) == active_times(third) == expected
 
 
 @case()

@@ -63,7 +63,7 @@ TEST_CASE("waiting: a consumer is told when its stream expires") {
     CHECK(w.ask_all(w.connect(), {{"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"},
                                   {"PEXPIRE", "s", "300"},
                                   {"XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">"}}) ==
-          "-UNBLOCKED the stream key no longer exists\r\n");
+          "-NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option\r\n");
   }
 }
 

@@ -22,7 +22,9 @@ std::uint64_t hash(std::string_view bytes, std::uint64_t seed) {
 
 // The layouts are in dataserver/backup/stream_items.h.
 std::string without_times(std::string_view item) {
-  const int numbers_before_time = item.front() == 'c' ? 1 : item.front() == 'p' ? 3 : 0;
+  const int numbers_before_time = item.front() == 'c' || item.front() == 'a' ? 1
+                                  : item.front() == 'p'                      ? 3
+                                                                             : 0;
   if (numbers_before_time == 0) return std::string(item);
   std::size_t at = 1;
   const auto skip_varint = [&] {

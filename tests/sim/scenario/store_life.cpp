@@ -107,7 +107,7 @@ class StoreLife {
     for (const auto& [key, text] : contents) {
       const auto at = text.find("deadline ") + 9;
       const auto deadline = std::stoll(text.substr(at));
-      if (deadline == kNoDeadline || deadline > now()) alive.emplace(key, text);
+      if (deadline == kNoDeadline || deadline >= now()) alive.emplace(key, text);
     }
     return alive;
   }

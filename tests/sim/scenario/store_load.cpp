@@ -134,7 +134,7 @@ void StoreLoad::step(Store& store, UnixMs now) {
 StoreContents contents_of(const Store& store, UnixMs now) {
   StoreContents contents;
   store.scan({}, store.size() + 1, [&](const Entry& entry) {
-    if (entry.is_due(now)) return;
+    if (entry.is_due(store.due_by(now))) return;
     std::vector<std::string> items;
     visit_items(entry, [&items](std::string_view item) { items.emplace_back(item); });
     const bool pairs = type_row(entry.type()).has_pairs;

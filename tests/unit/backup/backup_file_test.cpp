@@ -106,7 +106,7 @@ TEST_CASE("backup file: errors name the place and the reason") {
   bad = good;
   bad[8] = 9;
   CHECK(taken.read(bad).error().message ==
-        "it has format version 9, but this release reads only versions 1 to 7");
+        "it has format version 9, but this release reads only versions 1 to 8");
   CHECK(taken.read(good.substr(0, 60)).error().message.find("incomplete") != std::string::npos);
 }
 

@@ -140,6 +140,20 @@ TEST_CASE("golden backups: version 7 has documents, producers and released entri
   CHECK_FALSE(add_items(store, {ValueType::kJson}, "bad", {"[1,"}, 0).ok());
 }
 
+TEST_CASE("golden backups: version 8 has the times at which consumers were active") {
+  MemoryDisk disk;
+  disk.files["dump.rh"] = bytes_of(GOLDEN_BACKUPS "/version-8.rh");
+  Store store({});
+  REQUIRE(restore_backup(disk, "dump.rh", store, 1800000000000, {}).ok());
+  const streams::Stream stream(store, "stream", 1800000000000, Use::kRead);
+  REQUIRE(stream.exists());
+  const StreamGroup& group = *stream.value().group("g");
+  CHECK(group.consumer("idle")->last_active() == StreamConsumer::kNeverActive);
+  CHECK(group.consumer("worker")->last_active() == group.find_pending({1, 0})->delivered_at);
+  CHECK(group.consumer("worker")->last_active() < group.consumer("worker")->seen_at);
+  CHECK(store.values_level() == kLevelOfSameResults);
+}
+
 TEST_CASE("restore: streams whose items do not fit together are refused") {
   const auto restored = [](const std::vector<std::string>& items) {
     Store store({});

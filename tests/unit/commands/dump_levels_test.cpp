@@ -30,7 +30,7 @@ struct ShardAtLevel {
   std::string reply_to(const std::vector<std::string_view>& args) {
     ByteBuffer out;
     ReplyWriter reply(out, RespVersion::k2);
-    CommandContext context{args, reply, store, 1700000000000, 1};
+    CommandContext context{args, reply, store, now, 1};
     context.functions = &functions;
     context.is_imported = is_imported;
     context.bounds.memory_ceiling = memory_ceiling;
@@ -43,6 +43,7 @@ struct ShardAtLevel {
 
   Store store{StoreOptions()};
   FunctionLibraries functions;
+  UnixMs now = 1700000000000;
   std::uint64_t memory_ceiling = 0;
   bool is_imported = false;
 };
@@ -68,6 +69,62 @@ TEST_CASE("XREADGROUP counts the entries that were trimmed unread, except in an 
     CHECK(shard.reply_to({"XINFO", "GROUPS", "s"})
               .ends_with(level == kLevelOfRedis88 ? ":2\r\n$3\r\nlag\r\n:2" : ":4\r\n$3\r\nlag\r\n:0"));
   }
+}
+
+TEST_CASE("the results of Redis 7.4 wait for their level") {
+  for (const bool is_new : {false, true}) {
+    CAPTURE(is_new);
+    ShardAtLevel shard(is_new ? kLevelOfSameResults : kOldestPeerLevel);
+    shard.reply_to({"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"});
+    shard.reply_to({"XREADGROUP", "GROUP", "g", "reader", "STREAMS", "s", ">"});
+    shard.reply_to({"XCLAIM", "s", "g", "claimer", "0", "1"});
+    shard.reply_to({"XAUTOCLAIM", "s", "g", "sweeper", "0", "0"});
+    CHECK(shard.reply_to({"XINFO", "CONSUMERS", "s", "g"}).starts_with(is_new ? "*3" : "*0"));
+
+    const std::string large(3000, 'v');
+    for (const char* id : {"1", "2", "3"}) shard.reply_to({"XADD", "s", id, "f", large});
+    CHECK(shard.reply_to({"XTRIM", "s", "MAXLEN", "~", "1"}) == (is_new ? ":2" : ":0"));
+    CHECK(shard.reply_to({"XREADGROUP", "GROUP", "g", "reader", "STREAMS", "s", "s", ">", "0"})
+              .ends_with("*0") == !is_new);
+    const std::string payload = shard.reply_to({"DUMP", "s"});
+    CHECK((payload[payload.find('\n') + 1] == static_cast<char>(rdb::Form::kStream3)) == is_new);
+    CHECK((shard.store.values_level() == kLevelOfSameResults) == is_new);
+
+    shard.reply_to({"ZADD", "z", "-0", large, "0.1", "b"});
+    CHECK(shard.reply_to({"ZSCORE", "z", large}) == (is_new ? "$2\r\n-0" : "$1\r\n0"));
+    CHECK(shard.reply_to({"ZPOPMAX", "z"}).ends_with(is_new ? "\n0.1" : "\n0.10000000000000001"));
+    shard.reply_to({"RPUSH", "l", "a"});
+    CHECK(shard.reply_to({"LREM", "l", "-9223372036854775808", "a"}).starts_with(is_new ? "-ERR" : ":1"));
+
+    shard.reply_to({"SET", "counter", "5", "PX", "10"});
+    shard.now += 10;
+    CHECK(shard.reply_to({"INCR", "counter"}) == (is_new ? ":6" : ":1"));
+  }
+}
+
+TEST_CASE("what has just expired stays gone when the level rises in the same millisecond") {
+  ShardAtLevel shard(kOldestPeerLevel);
+  shard.reply_to({"SET", "gone", "v", "PX", "10"});
+  shard.reply_to({"SET", "stays", "v", "PX", "11"});
+  shard.reply_to({"HSET", "h", "gone", "v", "stays", "v"});
+  shard.reply_to({"HPEXPIRE", "h", "10", "FIELDS", "1", "gone"});
+  shard.now += 10;
+  shard.store.remove_all_due(shard.now);
+  shard.store.set_level(kLevelOfSameResults);
+  CHECK(shard.reply_to({"MGET", "gone", "stays"}) == "*2\r\n$-1\r\n$1\r\nv");
+  CHECK(shard.reply_to({"HKEYS", "h"}) == "*1\r\n$5\r\nstays");
+}
+
+TEST_CASE("XREADGROUP that finds nothing is no change once its consumer exists") {
+  ShardAtLevel shard(kOwnLevel);
+  shard.reply_to({"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"});
+  const auto polls_without_change = [&] {
+    const std::uint64_t changes = shard.store.changes();
+    CHECK(shard.reply_to({"XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"}) == "*-1");
+    return shard.store.changes() == changes;
+  };
+  CHECK_FALSE(polls_without_change());
+  CHECK(polls_without_change());
 }
 
 TEST_CASE("RESTORE: newer versions, further forms and streams wait for their level") {

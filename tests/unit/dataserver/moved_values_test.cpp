@@ -63,7 +63,7 @@ TEST_CASE("moved values: fields keep their times to live, also those that change
     run(hand.source, fmt::format("HSETEX large KEEPTTL FIELDS 1 f{} new", i + 2));
     run(hand.source, fmt::format("HPERSIST large FIELDS 1 f{}", i + 10));
     run(hand.source, fmt::format("HPEXPIRE large 1 FIELDS 1 f{}", i + 12));
-    hand.source.expire_slice(kNow + 1, SIZE_MAX);
+    hand.source.expire_slice(kNow + 2, SIZE_MAX);
   }
   CHECK(hand.finish(copy) < 900'000);  // it is not sent again
   hand.target.select({1});
@@ -71,7 +71,7 @@ TEST_CASE("moved values: fields keep their times to live, also those that change
     const std::string line = command + numbered(" f", 0, 400);
     CHECK(run(hand.target, line, 1, kNow + kLater) == run(hand.source, line));
   }
-  CHECK(hand.target.expire_slice(kNow + kLater + 500, SIZE_MAX).expired == 1);
+  CHECK(hand.target.expire_slice(kNow + kLater + 501, SIZE_MAX).expired == 1);
 }
 
 TEST_CASE("moved values: a set that has a member twice arrives with it once") {

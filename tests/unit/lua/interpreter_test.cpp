@@ -50,7 +50,7 @@ TEST_CASE("interpreter: values become replies") {
         "*4\r\n:1\r\n+fine\r\n-MY fault\r\n$-1\r\n");
   CHECK(scripts.run("return KEYS", {"a", "b"}) == "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
   CHECK(scripts.run("return {double=1.5}", {}, RespVersion::k3) == ",1.5\r\n");
-  CHECK(scripts.run("return redis.call('echo', 0.1)") == "$19\r\n0.10000000000000001\r\n");
+  CHECK(scripts.run("return redis.call('echo', 0.1)") == "$3\r\n0.1\r\n");
 }
 
 TEST_CASE("interpreter: an error says where it was raised") {

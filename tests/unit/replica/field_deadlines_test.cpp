@@ -86,6 +86,8 @@ TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none"
   shard.leader->store.expire_slice(shard.now, SIZE_MAX);
   CHECK(shard.apply_one(exec) == "*1\r\n:1\r\n");
   shard.now += 50;
+  CHECK(shard.apply_one(exec) == "*1\r\n:2\r\n");
+  shard.now += 1;
   CHECK(shard.apply_one(exec) == "*-1\r\n");
   CHECK(shard.agree());
 }
@@ -93,7 +95,7 @@ TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none"
 TEST_CASE("fields: the sweep finds nothing due in a half-loaded hash") {
   TwoReplicas shard;
   shard.run_ahead({script("for i = 1, 5000 do redis.call('hsetex', 'k', 'px', i, 'fields', 1, i, i) end")});
-  shard.now += 1000;
+  shard.now += 1001;
   shard.apply_one({"SET", "other", "1"});
   REQUIRE(shard.restart_follower().ok());
   Store& store = shard.follower->store;
@@ -111,14 +113,14 @@ TEST_CASE("fields: the sweep takes a large hash in slices, and a read of due fie
   shard.run_ahead({script("for i = 1, 1000 do redis.call('hsetex', 'k', 'px', i, 'fields', 1, i, i) end")});
   Store& store = shard.follower->store;
   const auto size = [&store] { return hashes::Fields(*store.peek(store.hash("k"))).size(); };
-  CHECK(store.is_due_since("k", slot_of("k"), shard.now, shard.now + 1));
-  CHECK(store.has_due_since(shard.now, shard.now + 1));
-  CHECK(store.expire_slice(shard.now + 900, 100).more);
+  CHECK(store.is_due_since("k", slot_of("k"), shard.now, shard.now + 2));
+  CHECK(store.has_due_since(shard.now, shard.now + 2));
+  CHECK(store.expire_slice(shard.now + 901, 100).more);
   CHECK(size() == 900);
-  store.expire_slice(shard.now + 900, SIZE_MAX);
+  store.expire_slice(shard.now + 901, SIZE_MAX);
   CHECK(size() == 100);
-  CHECK(!store.may_have_due(shard.now + 900));
-  store.expire_slice(shard.now + 1000, 1);
+  CHECK(!store.may_have_due(shard.now + 901));
+  store.expire_slice(shard.now + 1001, 1);
   CHECK(store.size() + store.timed_hashes() == 0);
 }
 

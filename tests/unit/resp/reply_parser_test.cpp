@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "common/resp/double_text.h"
 #include "common/resp/reply_writer.h"
 #include "tests/unit/resp/feed.h"
 
@@ -153,7 +154,7 @@ void write_random(ReplyWriter& out, test::Dice& dice, int depth) {
     case 5:
       return out.boolean(dice.roll(2) == 0);
     case 6:
-      return out.number(dice.roll(1000) / 8.0);
+      return out.number(DoubleText::shortest(dice.roll(1000) / 8.0).view());
     case 7:
       return out.verbatim(text);
     case 8:

@@ -1,4 +1,5 @@
 #include "common/resp/reply_writer.h"
+#include "common/resp/double_text.h"
 
 #include <doctest/doctest.h>
 
@@ -76,17 +77,36 @@ TEST_CASE("ReplyWriter: what the versions tell apart") {
         Both{"$6\r\nhello\n\r\n", "=10\r\ntxt:hello\n\r\n"});
 }
 
-TEST_CASE("ReplyWriter: doubles as Redis 7.0 prints them") {
-  const auto number = [](double value) { return both([value](ReplyWriter& w) { w.number(value); }); };
-  CHECK(number(1) == Both{"$1\r\n1\r\n", ",1\r\n"});
-  CHECK(number(-0.5) == Both{"$4\r\n-0.5\r\n", ",-0.5\r\n"});
-  CHECK(number(0.1) == Both{"$19\r\n0.10000000000000001\r\n", ",0.10000000000000001\r\n"});
-  CHECK(number(3e20) == Both{"$5\r\n3e+20\r\n", ",3e+20\r\n"});
-  CHECK(number(INFINITY) == Both{"$3\r\ninf\r\n", ",inf\r\n"});
-  CHECK(number(-INFINITY) == Both{"$4\r\n-inf\r\n", ",-inf\r\n"});
-  CHECK(number(-NAN) == Both{"$3\r\nnan\r\n", ",nan\r\n"});
-  CHECK(number(std::numeric_limits<double>::denorm_min()).resp3 == ",4.9406564584124654e-324\r\n");
-  CHECK(number(-std::numeric_limits<double>::max()).resp3 == ",-1.7976931348623157e+308\r\n");
+TEST_CASE("ReplyWriter: a number is a bulk string in RESP2") {
+  CHECK(both([](ReplyWriter& w) { w.number("-0.5"); }) == Both{"$4\r\n-0.5\r\n", ",-0.5\r\n"});
+}
+
+// The texts are those of Redis 7.4.7.
+TEST_CASE("DoubleText: doubles as Redis 7.4 prints them") {
+  using Limits = std::numeric_limits<double>;
+  const std::pair<double, std::string_view> cases[] = {{1, "1"},
+                                                       {-0.5, "-0.5"},
+                                                       {0.1, "0.1"},
+                                                       {0.1 + 0.2, "0.30000000000000004"},
+                                                       {-0.0, "-0"},
+                                                       {0.000001, "0.000001"},
+                                                       {1e-7, "1e-7"},
+                                                       {0.00123456789, "0.00123456789"},
+                                                       {1234.1234567, "1234.1234567"},
+                                                       {123456.1234567, "1.234561234567e+5"},
+                                                       {1700000000.123456, "1700000000.123456"},
+                                                       {4e18, "4000000000000000000"},
+                                                       {5e18, "5e+18"},
+                                                       {0x1p63, "9223372036854776000"},
+                                                       {1e23, "99999999999999990000000"},
+                                                       {Limits::denorm_min(), "5e-324"},
+                                                       {-Limits::max(), "-1.7976931348623157e+308"},
+                                                       {Limits::infinity(), "inf"},
+                                                       {-Limits::infinity(), "-inf"},
+                                                       {-Limits::quiet_NaN(), "nan"}};
+  for (const auto& [value, text] : cases)
+    CHECK(std::string(DoubleText::shortest(value).view()) == std::string(text));
+  CHECK(std::string(DoubleText::with_17_digits(0.1).view()) == "0.10000000000000001");
 }
 
 }  // namespace

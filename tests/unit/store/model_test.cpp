@@ -57,7 +57,7 @@ class ModelTest {
   ModelValue* model_find(const std::string& key) {
     const auto at = model_.find(key);
     if (at == model_.end()) return nullptr;
-    if (at->second.deadline == kNoDeadline || at->second.deadline > now_) return &at->second;
+    if (at->second.deadline == kNoDeadline || at->second.deadline >= now_) return &at->second;
     model_.erase(at);
     return nullptr;
   }
@@ -186,7 +186,7 @@ class ModelTest {
   void check_all() {
     check_bytes();
     std::erase_if(model_, [this](const auto& item) {
-      return item.second.deadline != kNoDeadline && item.second.deadline <= now_;
+      return item.second.deadline != kNoDeadline && item.second.deadline < now_;
     });
     std::map<std::string, ModelValue> found;
     std::size_t visited = 0;
@@ -199,7 +199,7 @@ class ModelTest {
         ttl_sum += entry.deadline() - now_;
       }
       IntText scratch;
-      if (!entry.is_due(now_)) {
+      if (!store_.is_due(entry, {}, now_)) {
         found[std::string(entry.key())] = {std::string(entry.text(scratch)), entry.deadline()};
       }
     });

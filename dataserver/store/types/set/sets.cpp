@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "dataserver/store/keyspace/keys_ahead.h"
@@ -72,6 +73,8 @@ class SetEditor {
     return place_ ? SetMembers(*place_.entry, store_.seed(key_.slot)) : SetMembers();
   }
 
+  // Like Redis, gives up a packed form that could not hold so many members. Precondition: !is_missing()
+  void reserve(std::size_t count);
   // Returns whether the member is new.
   bool add(std::string_view member);
   // Precondition: the set has it already.
@@ -115,6 +118,12 @@ void SetEditor::unpack() {
   store_.unpack(key_, place_, [this](CountedHeap& heap) -> Collection* {
     return make_table(heap, store_.seed(key_.slot), all_members(members()));
   });
+}
+
+void SetEditor::reserve(std::size_t count) {
+  const std::size_t count_max =
+      members().form() == Form::kIntegers ? limits().set_integers : limits().set_entries;
+  if (count > count_max && place_.entry->is_packed() && store_.level() >= kLevelOfSameResults) unpack();
 }
 
 bool SetEditor::add(std::string_view member) {
@@ -281,9 +290,11 @@ std::optional<std::size_t> add(Store& store, std::string_view key, std::span<con
   SetEditor set(store, key, now);
   if (set.is_other_type()) return std::nullopt;
   std::size_t added = 0;
+  bool has_reserved = members.size() == 1;
   MembersAhead ahead(store, key, members);
   for (const std::string_view member : members) {
     ahead.step();
+    if (!set.is_missing() && !std::exchange(has_reserved, true)) set.reserve(members.size());
     added += set.add(member) ? 1 : 0;
   }
   return added;

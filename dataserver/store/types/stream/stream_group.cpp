@@ -10,10 +10,10 @@ StreamGroup::StreamGroup(CountedHeap& heap, const StreamGroup& from)
     : last(from.last), read(from.read), pending_(from.pending_.clone(heap)), released_(from.released_) {
   for (const auto& [name, consumer] : from.consumers_) {
     heap.enter(bytes_of(name));
-    const auto added =
-        consumers_
-            .emplace(name, StreamConsumer{consumer.number, consumer.seen_at, consumer.pending.clone(heap)})
-            .first;
+    const auto added = consumers_
+                           .emplace(name, StreamConsumer{consumer.number, consumer.seen_at,
+                                                         consumer.pending.clone(heap), consumer.active_at})
+                           .first;
     by_number_.emplace(consumer.number, added);
   }
 }

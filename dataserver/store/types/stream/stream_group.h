@@ -39,9 +39,16 @@ struct PendingEntry {
 };
 
 struct StreamConsumer {
+  static constexpr UnixMs kNeverActive = -1;
+
   std::uint32_t number;  // within the group; ascending, until the numbers run out
   UnixMs seen_at;
   ItemsById pending;
+  // When it last got a new pending entry, or kNeverActive. Data from below kLevelOfSameResults, or from before Redis 7.2,
+  // does not have this time.
+  std::optional<UnixMs> active_at = std::nullopt;
+
+  UnixMs last_active() const { return active_at.value_or(seen_at); }
 };
 
 class StreamGroup {

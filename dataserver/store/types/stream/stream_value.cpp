@@ -84,11 +84,13 @@ void StreamValue::add(CountedHeap& heap, const ItemById& entry) {
 
 bool StreamValue::remove(CountedHeap& heap, const StreamId& id) {
   if (recorder_ != nullptr) recorder_->add({ValueEdit::kRemoveEntry, {id.ms, id.number}});
+  nodes_ = {};
   return entries_.remove(heap, id);
 }
 
 ChunkedList* StreamValue::cut(CountedHeap& heap, std::size_t count) {
   if (recorder_ != nullptr) recorder_->add({ValueEdit::kCutEntries, {count}});
+  nodes_ = {};
   ChunkedList* part = entries_.cut(heap, count);
   if (part != nullptr) bytes_ -= part->bytes();
   return part;
@@ -138,8 +140,14 @@ bool StreamValue::remove_group(CountedHeap& heap, std::string_view name) {
 }
 
 void StreamValue::put_pending(CountedHeap& heap, StreamGroup& group, const PendingEntry& entry) {
-  if (entry.is_released()) level_ = kLevelOfRedis88;
+  if (entry.is_released()) level_ = std::max(level_, kLevelOfRedis88);
   group.put_any_pending(heap, entry);
+}
+
+void StreamValue::set_active_at(StreamGroup& group, std::uint32_t consumer, UnixMs time) {
+  level_ = kLevelOfSameResults;
+  group.by_number_.at(consumer)->second.active_at = time;
+  group.record({ValueEdit::kConsumerActive, {consumer, static_cast<std::uint64_t>(time)}});
 }
 
 void StreamValue::prepare_claims(CountedHeap& heap, StreamGroup& group) {
@@ -178,7 +186,7 @@ StreamProducers& StreamValue::made_producers(CountedHeap& heap) {
   if (producers_ == nullptr) {
     producers_ = std::make_unique<StreamProducers>();
     heap.enter(malloc_class(sizeof(StreamProducers)));
-    level_ = kLevelOfRedis88;
+    level_ = std::max(level_, kLevelOfRedis88);
   }
   return *producers_;
 }

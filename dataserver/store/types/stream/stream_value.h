@@ -20,6 +20,7 @@
 #include "dataserver/store/types/collection.h"
 #include "dataserver/store/types/stream/stream_fields.h"
 #include "dataserver/store/types/stream/stream_group.h"
+#include "dataserver/store/types/stream/stream_nodes.h"
 #include "dataserver/store/types/stream/stream_producers.h"
 
 namespace ringhold {
@@ -59,6 +60,11 @@ class StreamValue final : public Collection {
     return size() > 0 && id <= marks.max_deleted && first_id() <= marks.max_deleted;
   }
 
+  // How many of the first `count` entries would fill whole nodes in Redis.
+  std::size_t count_in_whole_nodes(std::size_t count, std::size_t node_entries_max) const {
+    return nodes_.count_in_whole(entries_, schemas_, {.count = count, .node_entries_max = node_entries_max});
+  }
+
   const Groups& groups() const { return groups_; }
   StreamGroup* group(std::string_view name) const;
   // They are freed by the next change that finds no reader.
@@ -91,6 +97,8 @@ class StreamValue final : public Collection {
   bool remove_group(CountedHeap& heap, std::string_view name);
   // As StreamGroup::put_pending, but the entry may be released.
   void put_pending(CountedHeap& heap, StreamGroup& group, const PendingEntry& entry);
+  // Precondition: group.has_consumer(consumer)
+  void set_active_at(StreamGroup& group, std::uint32_t consumer, UnixMs time);
   // Makes the group's idle index, and takes entries that have left the stream off its front. They stay
   // pending for ever, and every claim would have to pass them.
   void prepare_claims(CountedHeap& heap, StreamGroup& group);
@@ -111,6 +119,7 @@ class StreamValue final : public Collection {
 
   ItemsById entries_;
   StreamSchemas schemas_;
+  mutable StreamNodes nodes_;
   Groups groups_;
   std::unique_ptr<StreamProducers> producers_;
   ReleaseLevel level_ = kLevelOfStreams;

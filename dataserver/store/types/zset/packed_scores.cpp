@@ -7,7 +7,8 @@ namespace ringhold {
 
 StringValue score_item(double score, ScoreBytes& scratch) {
   constexpr double kWholeMax = 1LL << 53U;  // up to here every whole number is a double of its own
-  if (std::abs(score) <= kWholeMax && std::trunc(score) == score) {
+  const bool is_minus_zero = score == 0 && std::signbit(score);
+  if (std::abs(score) <= kWholeMax && std::trunc(score) == score && !is_minus_zero) {
     return StringValue::number(static_cast<std::int64_t>(score));
   }
   std::memcpy(scratch.bytes, &score, sizeof(score));

@@ -16,9 +16,15 @@ bool may_be_packed(const EncodingLimits& limits, std::size_t members) {
   return members <= std::min<std::size_t>(limits.zset_entries, Packed::kItemsMax / 2);
 }
 
-// Minus zero is stored as zero: the packed form knows no other.
-double stored(double score) {
-  return score == 0 ? 0 : score;
+// Redis keeps the sign of a score of zero only in a set that has outgrown its listpack. This goes by Redis's default
+// limits, and not by the set's form here, because replicas must store the same score.
+bool outgrows_listpack(std::size_t members, std::string_view member) {
+  constexpr EncodingLimits kDefaults;
+  return members > kDefaults.zset_entries || member.size() > kDefaults.zset_value_bytes;
+}
+
+double stored(const Store& store, double score, bool keeps_sign) {
+  return score != 0 || (keeps_sign && store.level() >= kLevelOfSameResults) ? score : 0;
 }
 
 std::size_t packed_bytes(std::string_view member, double score) {
@@ -94,10 +100,19 @@ void Zset::change_score(std::string_view member, double score) {
 }
 
 AddResult Zset::add(std::string_view member, double score, const AddOptions& options) {
+  // Like Redis, a command that names too many members gives up the packed form, whatever it changes.
+  if (!may_be_packed(store_.options().encoding, options.members_named) && place_ &&
+      place_.entry->is_packed() && store_.level() >= kLevelOfSameResults)
+    unpack();
   const auto old = place_ ? view().score(member) : std::nullopt;
+  const auto to_store = [&] {
+    if (score != 0) return score;
+    const std::size_t members = std::max((place_ ? view().size() : 0) + (old ? 0 : 1), options.members_named);
+    return stored(store_, score, options.members_named == 0 || outgrows_listpack(members, member));
+  };
   if (!old) {
     if (options.only_existing) return {AddOutcome::kSkipped};
-    insert(member, stored(score));
+    insert(member, to_store());
     return {AddOutcome::kAdded, score};
   }
   if (options.only_new) return {AddOutcome::kSkipped};
@@ -107,7 +122,7 @@ AddResult Zset::add(std::string_view member, double score, const AddOptions& opt
     return {AddOutcome::kSkipped};
   }
   if (score == *old) return {AddOutcome::kUnchanged, score};
-  change_score(member, stored(score));
+  change_score(member, to_store());
   return {AddOutcome::kUpdated, score};
 }
 
@@ -177,7 +192,10 @@ void replace(Store& store, std::string_view key, std::vector<Member>& members, U
   const EncodingLimits& limits = store.options().encoding;
   std::size_t bytes = Packed::kHeaderBytes;
   bool packed = may_be_packed(limits, members.size());
-  for (const Member& member : members) {
+  const bool keeps_sign = std::ranges::any_of(
+      members, [&](const Member& member) { return outgrows_listpack(members.size(), member.name); });
+  for (Member& member : members) {
+    member.score = stored(store, member.score, keeps_sign);
     packed = packed && member.name.size() <= limits.zset_value_bytes;
     bytes += packed_bytes(member.name, member.score);
   }
@@ -191,7 +209,7 @@ void replace(Store& store, std::string_view key, std::vector<Member>& members, U
   }
   store.unpack(hashed, place, [&](CountedHeap& heap) {
     auto* set = make_counted<SortedSet>(heap, store.seed(hashed.slot));
-    for (const Member& member : members) set->insert(heap, member.name, stored(member.score));
+    for (const Member& member : members) set->insert(heap, member.name, member.score);
     return set;
   });
 }

@@ -20,6 +20,8 @@ struct AddOptions {
   bool only_greater = false;  // an existing member's score may only rise
   bool only_less = false;
   bool increment = false;  // the score is added to the member's, 0 if it is absent
+  // How many members the command adds or updates; 0 if the score is restored from a copy.
+  std::size_t members_named = 0;
 };
 
 enum class AddOutcome : std::uint8_t {

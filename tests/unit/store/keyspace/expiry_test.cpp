@@ -19,11 +19,11 @@ bool exists(Store& store, const std::string& key, UnixMs now) {
   return static_cast<bool>(store.find(store.hash(key), now, Use::kLook));
 }
 
-TEST_CASE("expiry: a key is absent from its deadline on") {
+TEST_CASE("expiry: a key is absent after its deadline") {
   Store store({});
   set(store, "key", kStart + 100);
-  CHECK(exists(store, "key", kStart + 99));
-  CHECK_FALSE(exists(store, "key", kStart + 100));
+  CHECK(exists(store, "key", kStart + 100));
+  CHECK_FALSE(exists(store, "key", kStart + 101));
   // It was removed when it was met: it does not come back with an earlier time.
   CHECK_FALSE(exists(store, "key", kStart + 99));
   CHECK(store.size() == 0);
@@ -40,6 +40,9 @@ TEST_CASE("expiry: what a replica's log still holds is absent for a read, and st
   CHECK(exists(store, "key", kStart + 99));  // for an entry of the log, whose time is behind
   store.keep_due_after(kStart + 100);
   CHECK_FALSE(exists(store, "key", kStart + 200));
+  CHECK(store.size() == 1);
+  store.keep_due_after(kStart + 101);
+  CHECK_FALSE(exists(store, "key", kStart + 200));
   CHECK(store.size() == 0);
 }
 
@@ -53,7 +56,7 @@ TEST_CASE("expiry: slices find all due keys and no other, within their budget") 
     set(store, "never:" + number, kNoDeadline);
   }
   // Before the first deadline there is nothing to look at.
-  CHECK(store.expire_slice(kStart - 1, 1000).examined == 0);
+  CHECK(store.expire_slice(kStart, 1000).examined == 0);
 
   std::size_t expired = 0;
   std::size_t slices = 0;
@@ -68,14 +71,14 @@ TEST_CASE("expiry: slices find all due keys and no other, within their budget") 
   CHECK(store.size() == 2 * kKeys);
   CHECK(store.stats().expired == kKeys);
   // Every bound is exact now, so a second round costs nothing until the next deadline.
-  CHECK(store.expire_slice(kStart + 999, 100000).examined == 0);
-  CHECK(store.expire_slice(kStart + 1000, 100000).expired == kKeys);
+  CHECK(store.expire_slice(kStart + 1000, 100000).examined == 0);
+  CHECK(store.expire_slice(kStart + 1001, 100000).expired == kKeys);
 }
 
 TEST_CASE("expiry: a budget of nothing does nothing, and says that there is more") {
   Store store({});
   set(store, "key", kStart);
-  const ExpirySlice slice = store.expire_slice(kStart, 0);
+  const ExpirySlice slice = store.expire_slice(kStart + 1, 0);
   CHECK(slice.examined == 0);
   CHECK(slice.more);
   CHECK(store.size() == 1);
@@ -85,7 +88,7 @@ TEST_CASE("expiry: keys and deadlines that change in the middle of a sweep") {
   // All in one slot, swept one key at a time.
   Store store({});
   for (int i = 0; i < 200; ++i) set(store, "{t}" + std::to_string(i), kStart + i);
-  for (int i = 0; i < 50; ++i) store.expire_slice(kStart + 150, 1);
+  for (int i = 0; i < 50; ++i) store.expire_slice(kStart + 151, 1);
   for (int i = 200; i < 260; ++i) set(store, "{t}" + std::to_string(i), kStart + 10);
   for (int i = 160; i < 180; ++i) {
     const std::string text = "{t}" + std::to_string(i);
@@ -94,7 +97,7 @@ TEST_CASE("expiry: keys and deadlines that change in the middle of a sweep") {
     REQUIRE(place);
     store.set_deadline(key, place, kStart + 20);
   }
-  while (store.expire_slice(kStart + 150, 1).more) {
+  while (store.expire_slice(kStart + 151, 1).more) {
   }
   CHECK(store.size() == 29);  // 151..159 and 180..199
   SUBCASE("the slot is dropped") {
@@ -158,10 +161,10 @@ TEST_CASE("expiry: the average of what is left") {
 TEST_CASE("expiry: a due key of a large slot costs a look at few others") {
   Store store({});
   for (int i = 0; i < 4000; ++i) set(store, "{t}" + std::to_string(i), i < 100 ? kStart + i : kNoDeadline);
-  store.expire_slice(kStart, SIZE_MAX);
+  store.expire_slice(kStart + 1, SIZE_MAX);
   for (int i = 1; i < 200; ++i) {
     if (i >= 100) set(store, "{t}" + std::to_string(i), kStart + i);
-    const ExpirySlice slice = store.expire_slice(kStart + i, SIZE_MAX);
+    const ExpirySlice slice = store.expire_slice(kStart + i + 1, SIZE_MAX);
     REQUIRE(slice.expired == 1);
     REQUIRE(slice.examined <= 40);
   }
@@ -183,8 +186,8 @@ TEST_CASE("expiry: no deadline is overlooked while a large slot changes in the m
     if (!random.one_in(10)) continue;
     bool has_due = false;
     store.scan({}, SIZE_MAX, [&](const Entry& entry) {
-      has_due = has_due || entry.is_due(now);
-      if (entry.is_due(now + 20)) REQUIRE(store.is_due_since(entry.key(), slot, 0, entry.deadline()));
+      has_due = has_due || store.is_due(entry, {}, now);
+      if (entry.is_due(now + 20)) REQUIRE(store.is_due_since(entry.key(), slot, 0, entry.deadline() + 1));
     });
     REQUIRE_FALSE((is_done && has_due));
   }

@@ -126,11 +126,11 @@ TEST_CASE("random key: never one that is due, even if nearly all are") {
     strings::set(store, "due:" + std::to_string(i), "v", {.deadline = kNow + 1}, kNow);
   }
   set(store, "alive");
-  const Entry* entry = store.random_entry(5, kNow + 1);
+  const Entry* entry = store.random_entry(5, kNow + 2);
   REQUIRE(entry != nullptr);
   CHECK(entry->key() == "alive");
   erase(store, "alive");
-  CHECK(store.random_entry(5, kNow + 1) == nullptr);
+  CHECK(store.random_entry(5, kNow + 2) == nullptr);
 }
 
 TEST_CASE("keys of a slot") {

@@ -245,8 +245,8 @@ TEST_CASE("hash: a command on single fields leaves a mass of due ones to the swe
     if (i < 10) live[field] = deadline;
   }
   const std::string_view pair[] = {"500", "new"};
-  CHECK(hashes::set(store, "h", pair, kNow + 1).count == 1);
-  CHECK(hashes::increment(store, "h", "501", 1, kNow + 1).value == 1);
+  CHECK(hashes::set(store, "h", pair, kNow + 2).count == 1);
+  CHECK(hashes::increment(store, "h", "501", 1, kNow + 2).value == 1);
   live["500"] = live["501"] = kNoDeadline;
   CHECK(store.stats().expired_fields <= 5);
   while (store.stats().expired_fields < 18000) {
@@ -255,12 +255,12 @@ TEST_CASE("hash: a command on single fields leaves a mass of due ones to the swe
         .for_each_live(kNow + 1, [&seen](std::string_view field, std::string_view /*value*/,
                                          UnixMs deadline) { seen.emplace(field, deadline); });
     REQUIRE(seen == live);
-    REQUIRE(hashes::HashEditor(store, "h", NamedFields(), kNow + 1).size() == live.size());
-    REQUIRE(store.expire_slice(kNow + 1, 500).more);
+    REQUIRE(hashes::HashEditor(store, "h", NamedFields(), kNow + 2).size() == live.size());
+    REQUIRE(store.expire_slice(kNow + 2, 500).more);
   }
   std::vector<std::string_view> names = {"9999"};
   for (const auto& [field, deadline] : live) names.emplace_back(field);
-  CHECK(hashes::remove(store, "h", names, kNow + 1).count == live.size());
+  CHECK(hashes::remove(store, "h", names, kNow + 2).count == live.size());
   CHECK(store.size() == 0);
 }
 
