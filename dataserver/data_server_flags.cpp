@@ -47,7 +47,7 @@ void declare(CommandLine& line, DataServerFlags& flags) {
   declare(line, static_cast<ServerFlags&>(flags));
   line.text("name", flags.name, "The shard that this server is a replica of");
   line.size("value-bytes-max", flags.value_bytes_max,
-            "The largest value that is accepted (with --data-dir: 16mb at most)");
+            "The largest value that is accepted (with --data-dir: 128mb at most)");
   line.size("max-memory", flags.max_memory,
             "The memory limit for keys and values; 0 means no limit (default: derived from the memory of the "
             "machine or cgroup)");

@@ -16,6 +16,7 @@
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/replica_acks.h"
+#include "dataserver/commands/own_limits.h"
 #include "dataserver/derived_bound.h"
 #include "dataserver/dispatch/forwarder.h"
 #include "dataserver/housekeeping.h"
@@ -195,6 +196,9 @@ class DataServer::Impl final : private AcceptHandler,
     schedule_tick();
     load_.sample();
     if (has_all_keys()) derived_bound_.follow_keys();
+    // In a cluster, the clients of other processes go on writing.
+    housekeeping_.pause_expiry(process_.pause.holds_writes(world_.clock.turn_time()) &&
+                               topology_.current() == nullptr);
     housekeeping_.tick();
     process_.stats.sample(world_.clock.turn_time(), shard_.store().used_bytes());
     process_.audit.tick(world_.clock.turn_time());
@@ -272,7 +276,7 @@ class DataServer::Impl final : private AcceptHandler,
     const auto& session = sessions_[id] = std::make_unique<DataSession>(
         id, process_.facts.addr, std::move(stream), environment, options_.reads, shard_, dispatcher_,
         backpressure_, forwarder_, channels_, info_, admin_, host);
-    session->set_bulk_bytes_max(shard_.store().options().value_bytes_max);
+    session->set_bulk_bytes_max(bulk_bytes_max());
     session->start();
   }
 
@@ -371,8 +375,15 @@ class DataServer::Impl final : private AcceptHandler,
         found->second->unblock(effects.unblock->with_error);
     }
     if (effects.config_changes.empty()) return;
-    for (const auto& [id, session] : sessions_)
-      session->set_bulk_bytes_max(shard_.store().options().value_bytes_max);
+    for (const auto& [id, session] : sessions_) session->set_bulk_bytes_max(bulk_bytes_max());
+  }
+
+  // A durable shard refuses a value beyond its own limit with an ordinary error, and the connection stays open.
+  // The payload of RESTORE may be a little larger than that limit.
+  std::size_t bulk_bytes_max() {
+    const Store& store = shard_.store();
+    const bool is_own = shard_.is_durable() && has_own_string_limit(store);
+    return is_own ? limits::kBulkBytesMax : store.options().value_bytes_max;
   }
 
   // --- stopping ---

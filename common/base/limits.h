@@ -28,25 +28,22 @@ inline constexpr std::size_t kLargeBytesMin = 4 * kMiB;
 // --- RESP requests ---
 // Redis's proto-max-bulk-len; a longer argument is a protocol error before its bytes are read.
 inline constexpr std::size_t kBulkBytesMax = 512 * kMiB;
-// Redis takes 1M arguments; a pipelining client that sends more in one command is broken.
-inline constinit Knob arguments_max = 1024 * kKiB;
-// The words of a transaction's commands, and the keys that a client watches.
-inline std::size_t transaction_words_max() {
-  return arguments_max / 4;
-}
+// The words of one command, or of all commands of a transaction: a million commands with four arguments
+// each. Frameworks clear a cache with one DEL of all its keys.
+inline constinit Knob arguments_max = 5 * kMiB;
+// The keys that a client watches. A session holds about 200 bytes for each.
 inline std::size_t watched_keys_max() {
-  return arguments_max / 2;
+  constexpr std::size_t kKeysMax = 512 * kKiB;
+  return arguments_max / 2 < kKeysMax ? arguments_max / 2 : kKeysMax;
 }
 // A command on its way to a shard has more words than its client has sent: a few in front, and in a
 // transaction up to three for each word and for each watched key.
 inline std::size_t inner_arguments_max() {
-  return 3 * (transaction_words_max() + watched_keys_max()) + 16;
+  return 3 * (arguments_max + watched_keys_max()) + 16;
 }
-// Commands between MULTI and EXEC. A shard executes this many in less than 100 ms, during which other clients
-// wait: EXEC of plain SET, INCR, HSET or LPUSH takes 10 to 25 ms of CPU on a cache, and 17 to 47 ms on a
-// durable shard. Libraries that send thousands in one transaction stay far below. On durable shards,
-// replica_command_bytes_max also applies.
-inline constinit Knob transaction_commands_max = 64 * kKiB;
+// Commands between MULTI and EXEC. Several libraries make a transaction of every pipeline. As in Redis, other
+// clients of the shard wait while it runs. On durable shards, durable_command_bytes_max() also applies.
+inline constinit Knob transaction_commands_max = kMiB;
 inline constinit Knob transaction_bytes_max = 512 * kMiB;
 // The names of the keys that a client watches. EXEC carries them twice, in one frame with its commands.
 inline constexpr std::size_t kWatchedBytesMax = 32 * kMiB;
@@ -666,9 +663,18 @@ inline constexpr std::size_t kRefusedWritesBytesMax = kMiB;
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for
 // one.
 inline constinit Knob entry_payload_bytes = 512 * kKiB;
-// The size of one command, and so of one value, on a durable shard. Each replica copies it several times.
-// With 64 MB, that would hold up other clients for a third of a second.
-inline constinit Knob replica_command_bytes_max = 16 * kMiB;
+// The size of a string or an element on a durable shard. Each replica copies it several times, while other
+// clients wait.
+inline constinit Knob durable_value_bytes_max = 128 * kMiB;
+// The size of a command or transaction on a durable shard: that much in values, and room for their keys and
+// for the lengths of millions of arguments.
+inline std::size_t durable_command_bytes_max() {
+  return durable_value_bytes_max + (durable_value_bytes_max / 4 > kMiB ? durable_value_bytes_max / 4 : kMiB);
+}
+// The size of a command that every durable shard takes, whatever its level and its --buffer-memory. It also
+// bounds what many commands may hold at once: a kept reply, and the writes of a transaction across shards.
+// Applying a log goes by it, so it cannot change without a level.
+inline constinit Knob ordinary_command_bytes_max = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart
 // reads this much in about a second.
 inline constexpr std::uint64_t kSnapshotLogBytes = 256 * kMiB;

@@ -25,8 +25,8 @@ struct MemoryLimits {
   std::size_t reply_records_bytes_max = 64 * limits::kMiB;
   // The temporary memory that one command may use, in addition to the memory that is free under --max-memory.
   std::size_t scratch_bytes_max = limits::kGiB;
-  // A transaction or script that has begun may exceed --max-memory by this much more than other commands. The
-  // largest transaction of plain writes that a durable shard accepts needs less.
+  // A transaction or script that has begun may exceed --max-memory by this much more than other commands.
+  // Plain writes in a transaction may exceed it by their own size.
   std::size_t memory_overdraft_bytes = 64 * limits::kMiB;
 
   // The maximum size of a script's reply. Without a limit the reply could be infinite, because Lua tables may
@@ -62,8 +62,8 @@ struct BufferShares {
 
   std::size_t whole;
   std::size_t half = whole / 2;
-  // Half of --buffer-memory, or the size of the largest value of a durable shard if that is more.
-  std::size_t half_or_value = std::max(half, limits::replica_command_bytes_max + limits::kMiB);
+  // Half of --buffer-memory, or room for the value of an ordinary command if that is more.
+  std::size_t half_or_value = std::max(half, limits::ordinary_command_bytes_max + limits::kMiB);
 };
 
 // Returns the limits of a server with this --buffer-memory. No limit exceeds its value in `most`.

@@ -47,8 +47,8 @@ inline constexpr auto kStalledLinkTime = std::chrono::seconds(2);
 // In the functions below, `total` is the value of --buffer-memory.
 
 // The maximum size of one request, transaction or reply. A proxy briefly holds three copies of a request: as
-// received, for retries, and in the link's output. If `total` is at least 32 MB, the largest value of a
-// durable shard always fits.
+// received, for retries, and in the link's output. If `total` is at least 32 MB, a command of
+// ordinary_command_bytes_max always fits.
 constexpr std::size_t message_bytes_max(std::size_t total) {
   return std::max(total / 3, std::min(total / 2, 16 * kMiB) + 64 * kKiB);
 }

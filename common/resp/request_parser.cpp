@@ -144,9 +144,11 @@ RequestParser::Status RequestParser::read_count(std::string_view input) {
       break;
   }
   if (count > 0 && static_cast<std::size_t>(count) > limits_.arguments_max) {
-    const bool for_want_of_auth =
-        limits_.unauthenticated && static_cast<std::size_t>(count) <= limits::arguments_max;
-    return fail(for_want_of_auth ? "unauthenticated multibulk length" : "invalid multibulk length");
+    const bool may_ever_pass = static_cast<std::size_t>(count) <= limits::arguments_max;
+    if (may_ever_pass && limits_.unauthenticated) return fail("unauthenticated multibulk length");
+    if (may_ever_pass && limits_.follows_buffer_memory)
+      return fail("invalid multibulk length; a larger --buffer-memory allows more arguments");
+    return fail("invalid multibulk length");
   }
   missing_ = count > 0 ? static_cast<std::size_t>(count) : 0;
   return Status::kRequest;
@@ -173,7 +175,10 @@ RequestParser::Status RequestParser::read_bulk_length(std::string_view input) {
     const bool for_want_of_auth = limits_.unauthenticated && bytes <= limits::kBulkBytesMax;
     return fail(for_want_of_auth ? "unauthenticated bulk length" : "invalid bulk length");
   }
-  if (at_ + bytes + 2 > limits_.request_bytes_max) return fail("too big request");
+  if (const std::size_t end = at_ + bytes + 2; end > limits_.request_bytes_max) {
+    const bool may_ever_pass = limits_.follows_buffer_memory && end <= limits::kRequestBytesMax;
+    return fail(may_ever_pass ? "too big request; a larger --buffer-memory allows more" : "too big request");
+  }
   bulk_ = bytes;
   return Status::kRequest;
 }

@@ -26,6 +26,8 @@ struct RequestLimits {
   std::size_t request_bytes_max = limits::kRequestBytesMax;
   // Error texts mention that the client is not authenticated.
   bool unauthenticated = false;
+  // Error texts mention --buffer-memory, if a larger one would let the request pass.
+  bool follows_buffer_memory = false;
 
   // For clients that have not authenticated yet.
   static RequestLimits before_auth() {

@@ -252,8 +252,10 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
   if (environment_.pause.may_be_active()) {
-    const bool is_write =
-        exec != nullptr ? transactions_->has_queued(is_paused_as_write) : is_paused_as_write(row, args);
+    const auto writes = [this](const CommandRow& one, Args words) {
+      return is_paused_as_write(one, words, backend_);
+    };
+    const bool is_write = exec != nullptr ? transactions_->has_queued(writes) : writes(row, args);
     if (pause().holds(row, is_write)) return true;
   }
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
@@ -450,7 +452,7 @@ TransactionRunner& RequestRunner::transactions() {
   };
   if (transactions_ == nullptr)
     transactions_ = std::make_unique<TransactionRunner>(
-        environment_.stats, timer_, client_, replies_, backend_, run_accepted,
+        environment_.world.scheduler, environment_.stats, timer_, client_, replies_, backend_, run_accepted,
         [this](const CommandRow& row, Args args) { execute(row, args); });
   return *transactions_;
 }
@@ -488,7 +490,8 @@ void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
   parser_.set_limits(
       {.bulk_bytes_max = bytes_max,
        .arguments_max = std::min(limits::arguments_max, limits::message_arguments_max(memory.limit())),
-       .request_bytes_max = std::min(limits::kRequestBytesMax, memory.message_bytes_max())});
+       .request_bytes_max = std::min(limits::kRequestBytesMax, memory.message_bytes_max()),
+       .follows_buffer_memory = true});
 }
 
 void RequestRunner::set_monitoring(bool monitors) {

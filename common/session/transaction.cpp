@@ -7,9 +7,11 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/base/text.h"
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
 #include "common/process/client_names.h"
+#include "common/session/subscriber.h"
 
 namespace ringhold {
 
@@ -18,9 +20,15 @@ namespace {
 constexpr std::string_view kNotAllowed = "ERR Command not allowed inside a transaction";
 
 constexpr std::string_view kTransactionTooLarge = "ERR the transaction is too large: split it";
+constexpr std::string_view kTransactionBeyondBuffers =
+    "ERR the transaction is too large: split it, or raise --buffer-memory";
 
 constexpr std::string_view kOtherDatabase =
     "ERR a transaction uses the keys of one database, watched ones included: others may be on other shards";
+
+constexpr std::string_view kOutOfOrder =
+    "ERR an earlier command about the connection or the server would take effect after this one: send it "
+    "before MULTI";
 
 bool has_keys(const CommandRow& row) {
   return row.routing == Routing::kKeys || row.routing == Routing::kSplit;
@@ -58,7 +66,48 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
   return row.has(kPubSub) || !row.is_for_shards();
 }
 
+// The sizes up to which values stay packed, and the keyspace notifications.
+bool is_setting_for_writes(std::string_view name) {
+  const std::string lower = to_lower(name);
+  return lower == "notify-keyspace-events" || lower.contains("-max-listpack-") ||
+         lower.contains("-max-ziplist-") || lower == "set-max-intset-entries" ||
+         lower == "stream-node-max-entries";
+}
+
 }  // namespace
+
+Transaction::Reach Transaction::reach_of(const CommandRow& row, Args args) {
+  if (row.id == CommandId::kClientNoTouch) return Reach::kAll;
+  if (changes_subscriptions(row) || row.id == CommandId::kClientUnblock) return Reach::kWrites;
+  for (std::size_t i = 2; row.id == CommandId::kConfigSet && i < args.size(); i += 2) {
+    if (is_setting_for_writes(args[i])) return Reach::kWrites;
+  }
+  return Reach::kNone;
+}
+
+// The shard executes its commands in one step, so a command for the session comes either before all of them
+// or after. It cannot come before if it changes something that a failed WATCH would have to prevent.
+bool Transaction::keep_order(const CommandRow& row, Args args, Place place) {
+  if (place == Place::kSession) {
+    const Reach reach = reach_of(row, args);
+    const bool changes_state = reach != Reach::kNone || row.id == CommandId::kConfigResetstat;
+    if (leading_commands_ == commands_.size() &&
+        (row.id == CommandId::kInfo || (changes_state && !watches()))) {
+      ++leading_commands_;
+    } else {
+      late_reach_ = std::max(late_reach_, reach);
+    }
+    return true;
+  }
+  early_commands_ = leading_commands_;
+  const bool is_on_keys = place == Place::kShard;
+  if (is_message(row) || (is_on_keys && !row.is_read_only())) {
+    is_out_of_order_ = is_out_of_order_ || late_reach_ != Reach::kNone;
+  } else if (is_on_keys) {
+    is_out_of_order_ = is_out_of_order_ || late_reach_ == Reach::kAll;
+  }
+  return !is_out_of_order_ || (!is_on_keys && !needs_shard());
+}
 
 // None: it is not allowed in a transaction.
 std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_sharded) {
@@ -73,14 +122,13 @@ std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, A
 
 std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded,
                              std::size_t bytes_max) {
-  bytes_max = std::min(bytes_max, limits::transaction_bytes_max);
   const std::optional<Place> place = place_of(row, args, is_sharded);
   if (!place) return std::string(kNotAllowed);
   std::size_t size = bytes_.size();
   for (const std::string_view arg : args) size += arg.size();
   // What the session answers, it answers in one turn.
-  if (size > bytes_max || commands_.size() >= limits::transaction_commands_max ||
-      ends_.size() + args.size() > limits::transaction_words_max() ||
+  if (commands_.size() >= limits::transaction_commands_max ||
+      ends_.size() + args.size() > limits::arguments_max ||
       (*place == Place::kSession && session_commands_ >= limits::in_flight_commands_max))
     return std::string(kTransactionTooLarge);
   if (*place == Place::kShard && (!may_watch(database) || used_.value_or(database) != database))
@@ -95,7 +143,9 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
     if (is_sharded && is_for_one_slot_ && slot_of(args[at], database) != slot_of(first, database))
       return std::string(kCrossSlot);
   }
-  if (size + key_bytes > bytes_max) return std::string(kTransactionTooLarge);
+  if (size + key_bytes > limits::transaction_bytes_max) return std::string(kTransactionTooLarge);
+  if (size + key_bytes > bytes_max) return std::string(kTransactionBeyondBuffers);
+  if (!keep_order(row, args, *place)) return std::string(kOutOfOrder);
   key_bytes_ = key_bytes;
   if (*place == Place::kShard) {
     used_ = database;

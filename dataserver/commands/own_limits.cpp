@@ -87,7 +87,7 @@ bool replies_briefly(const CommandRow& row, std::span<const std::string_view> ar
 }  // namespace
 
 bool has_own_string_limit(const Store& store) {
-  return store.options().value_bytes_max == limits::replica_command_bytes_max;
+  return store.options().value_bytes_max == limits::durable_value_bytes_max;
 }
 
 std::string_view own_limit_in(std::string_view reply, const CommandContext& context) {
@@ -109,9 +109,7 @@ void refuse_whole(const CommandContext& context, std::string_view error) {
 }
 
 bool may_reach_limit(const CommandRow& row, std::span<const std::string_view> args) {
-  const auto is_too_long = [](std::string_view arg) {
-    return arg.size() > limits::replica_command_bytes_max;
-  };
+  const auto is_too_long = [](std::string_view arg) { return arg.size() > limits::durable_value_bytes_max; };
   return !replies_briefly(row, args) || std::ranges::any_of(args, is_too_long);
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
+#include "cluster/raft_io/disk_room.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/envelopes.h"
@@ -32,6 +33,10 @@ struct ScriptJob {
 
 bool has_client_stamp(const Call& call) {
   return call.stamp->sharing == StampSharing::kSame && call.stamp->session != 0 && !call.row->is_read_only();
+}
+
+bool logs_no_touch(const Call& call, LocalShard& shard) {
+  return call.no_touch && shard.state().level() >= kLevelOfSameResults;
 }
 
 // Returns true if the call is one of the commands in `ids`, or a transaction that contains one of them.
@@ -98,8 +103,11 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   facts.has_room = has_room(call) || is_repeated();
   facts.has_directory = !shard_.has_lost_directory() || is_repeated();
   facts.has_voters = !shard_.lacks_voters() || is_repeated();
-  if (const raft::DiskRoom disk = shard_.disk_room(); disk != raft::DiskRoom::kEnough && !is_repeated())
-    facts.disk = disk;
+  raft::DiskRoom disk = shard_.disk_room();
+  // One command may be larger than the margin of free space, and the log would stall in the middle of it.
+  if (call.encoded.size() > limits::kDiskStepBytes && !shard_.has_disk_space_for(call.encoded.size()))
+    disk = std::max(disk, raft::DiskRoom::kReserve);
+  if (disk != raft::DiskRoom::kEnough && !is_repeated()) facts.disk = disk;
   Verdict verdict = ringhold::admit(call, facts);
   // This happens if the stored reply has migrated to a shard of an older level, whose log cannot accept the
   // command.
@@ -135,6 +143,7 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       estimate_growth(call),
       call.noloop_client,
       row.is_read_only()};
+  command.command.no_touch = logs_no_touch(call, shard_);
   if (has_client_stamp(call)) {
     command.command.session_kind = SessionKind::kClient;
     if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;
@@ -160,12 +169,13 @@ bool Dispatcher::may_run_now(const Call& call) {
 
 void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag) {
   const SessionKind kind = call.stamp->session != 0 ? SessionKind::kWakeup : SessionKind::kProxy;
-  const ReplicaCommand command{{call.resp, *call.stamp, encode(call), call.database, kind},
-                               call.sender,
-                               call.slot,
-                               /*is_followed=*/call.sender == kAllSenders,
-                               /*runs_ahead=*/false,
-                               estimate_growth(call)};
+  const ReplicaCommand command{
+      {call.resp, *call.stamp, encode(call), call.database, kind, logs_no_touch(call, shard_)},
+      call.sender,
+      call.slot,
+      /*is_followed=*/call.sender == kAllSenders,
+      /*runs_ahead=*/false,
+      estimate_growth(call)};
   shard_.submit(command, nullptr, client, tag);
 }
 
@@ -179,6 +189,7 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
                  .args = job->args,
                  .database = call.database,
                  .resp = call.resp,
+                 .no_touch = call.no_touch,
                  .stamp = is_flush(*call.row) ? &job->stamp : &kUnstamped,
                  .noloop_client = call.noloop_client};
   const auto run = [this, job, own, now] {

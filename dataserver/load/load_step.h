@@ -26,6 +26,7 @@
 #include "cluster/topology/slot_set.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
+#include "common/base/release_level.h"
 #include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/load/deletion_witness.h"
@@ -36,10 +37,11 @@ namespace ringhold {
 using Items = std::span<const std::string_view>;
 
 // Returns the maximum size of a step (one batch of a restore or import) on a durable shard. A script can
-// combine a key, a field and a value that are each as large as a command, and a backup of them must be
+// combine a key, a field and a value that are each of the largest size, and a backup of them must be
 // restorable.
-inline std::size_t durable_step_bytes_max() {
-  return 4 * limits::replica_command_bytes_max;
+inline std::size_t durable_step_bytes_max(ReleaseLevel level) {
+  const bool takes_large = level >= kLevelOfLargeCommands;
+  return 4 * (takes_large ? limits::durable_value_bytes_max : limits::ordinary_command_bytes_max);
 }
 
 // The fields at the beginning of each batch of a restore or import.

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::uint8_t kClustered = 1;
 constexpr std::uint8_t kHasReplyBound = 2;
+constexpr std::uint8_t kResp3 = 1;
+constexpr std::uint8_t kTouches = 2;
 constexpr std::uint8_t kStamped = 4;
 constexpr std::uint8_t kInDatabase = 8;
 constexpr std::uint8_t kNextStamp = 16;
@@ -58,7 +60,8 @@ void BatchWriter::add(const BatchCommand& command) {
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
   const bool in_database = command.database.is_whole() && !broken("database-lost-in-log");
   const auto kind = static_cast<unsigned>(command.session_kind);
-  writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
+  writer.u8(static_cast<std::uint8_t>((command.resp == RespVersion::k3 ? kResp3 : 0U) |
+                                      (command.no_touch ? 0U : kTouches) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |
                                       (is_next ? kNextStamp : 0U) | kind << kSessionKindShift));
   if (stamped) {
@@ -118,7 +121,8 @@ BatchReader::BatchReader(std::string_view payload) : in_(payload) {
 bool BatchReader::next(BatchCommand& command) {
   if (!in_.ok() || in_.left() == 0) return false;
   const std::uint8_t head = in_.u8();
-  command.resp = (head & 3U) == 3 ? RespVersion::k3 : RespVersion::k2;
+  command.resp = (head & kResp3) != 0 ? RespVersion::k3 : RespVersion::k2;
+  command.no_touch = (head & kTouches) == 0;
   if ((head & kNextStamp) != 0) {
     ++last_stamp_.sequence;
   } else if ((head & kStamped) != 0) {
@@ -392,10 +396,10 @@ std::optional<ReleaseLevel> decode_level_payload(std::string_view payload) {
   return in.ok() ? std::optional(level) : std::nullopt;
 }
 
-std::vector<std::string> split_payload(std::string payload, std::size_t bytes_max) {
+std::vector<std::string> split_payload(std::string_view payload, std::size_t bytes_max) {
   std::vector<std::string> parts;
   if (payload.size() <= bytes_max) {
-    parts.push_back(std::move(payload));
+    parts.emplace_back(payload);
     return parts;
   }
   for (std::size_t at = 0; at < payload.size(); at += bytes_max) {

@@ -31,7 +31,8 @@
 //   attempt    varint term | varint count
 //   slots      varint 2048 | a bit for each slot; or varint 2050 | ... and for each whole database
 //
-//   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database, + 32 times its SessionKind
+//   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database, + 32 times its SessionKind,
+//              - 2 if it does not count as a use of its keys
 //              | stamp | u8 database | varint length | arguments (encode_arguments)
 //   stamp      u64 session | varint sequence | varint acknowledged below | varint deadline, ms of log time
 //              | u8 StampSharing, if 128 is added to the command's first byte.
@@ -96,6 +97,7 @@ struct BatchCommand {
   std::string_view arguments;
   Database database = {};
   SessionKind session_kind = SessionKind::kProxy;
+  bool no_touch = false;  // CLIENT NO-TOUCH; only from kLevelOfSameResults on
 
   // For the next leader, which tells a client's own stamp by its sharing.
   Stamp stamp_as_sent() const {
@@ -235,6 +237,6 @@ std::string encode_level_payload(ReleaseLevel level);
 std::optional<ReleaseLevel> decode_level_payload(std::string_view payload);
 
 // Splits a payload into parts of at most `bytes_max`, if it is larger.
-std::vector<std::string> split_payload(std::string payload, std::size_t bytes_max);
+std::vector<std::string> split_payload(std::string_view payload, std::size_t bytes_max);
 
 }  // namespace ringhold

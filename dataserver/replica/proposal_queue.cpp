@@ -285,6 +285,9 @@ void ProposalQueue::on_entry_ended(std::uint64_t origin, std::size_t bytes, raft
       // The state machine has lost its state, and so has delivered no replies.
       fail(*proposal, CommandEnd::kUnknown);
     }
+  } else if (proposal != nullptr && world_.clock.turn_time() - proposal->since > deadline_ / 4) {
+    // A large proposal may need longer than a deadline. Nobody is given up while its parts are committed.
+    backlog_until_ = world_.clock.turn_time() + limits::kLinkQueueTime;
   }
   if (queued_.empty()) return;
   world_.scheduler.defer(guard_.wrap([this] {

@@ -59,7 +59,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
     if (batch.after_command) batch.after_command(ahead.commands() - 1, ahead.reply());
-    if (log.bytes() + ahead.held_bytes() >= limits::replica_command_bytes_max) break;
+    if (log.bytes() + ahead.held_bytes() >= limits::ordinary_command_bytes_max) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   std::string in_log = log.take();

@@ -31,9 +31,9 @@ std::size_t large_bytes_of(const ReplyRecords::Record& record) {
 
 }  // namespace
 
-// A few larger ones would fill what all clients share. A replica's largest value still fits.
+// A few larger ones would fill what all clients share.
 std::size_t ReplyRecords::reply_kept_max() {
-  return limits::replica_command_bytes_max + limits::kKiB;
+  return limits::ordinary_command_bytes_max + limits::kKiB;
 }
 
 // Nearly always the next one, or one of a row without gaps.

@@ -112,7 +112,7 @@ std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
   CommandMessage command;
   if (static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]) == PeerMessage::kCommand &&
       read_message(input.substr(kFrameHeaderBytes), command)) {
-    if (is_unlock_step(command) && input.size() + missing <= 2 * limits::replica_command_bytes_max) return 0;
+    if (is_unlock_step(command) && input.size() + missing <= 2 * limits::ordinary_command_bytes_max) return 0;
     hooks_.refuse(command, gate_.was_short_of_memory() ? kNoBufferMemory : kRequestBeyondBufferMemory);
   }
   gate_.skip(stream_, missing);

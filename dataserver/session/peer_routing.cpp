@@ -40,7 +40,8 @@ bool PeerSession::check_routing(const CommandMessage& message, Call& call) {
   if (!message.may_end_series && (call.stamp->session == 0 || message.term == 0) &&
       is_overdue(message.deadline))
     return send_back(ReplyStatus::kTooLate);
-  if (call.args.empty()) return refuse("ERR no arguments, or too many");
+  if (call.args.empty())
+    return refuse("ERR no arguments, or too many for the --buffer-memory of the shard's server");
   if (call.row == nullptr) return refuse(find_command(call.args).error);
   const CommandRow& row = *call.row;
   if (placement_.topology().remembered() != nullptr) return send_back(ReplyStatus::kNotOwner);

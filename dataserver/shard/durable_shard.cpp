@@ -120,7 +120,7 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
 DurableShard::DurableShard(const World& world, const DataServerOptions& options)
     : LocalShard(world, options), owner_(std::make_unique<Owner>(*this)) {
   store_.set_value_bytes_max(
-      std::min<std::uint64_t>(options.value_bytes_max, limits::replica_command_bytes_max));
+      std::min<std::uint64_t>(options.value_bytes_max, limits::durable_value_bytes_max));
   work_.on_idle = [this, notify = std::move(work_.on_idle)] {
     if (replica_ != nullptr) replica_->on_idle();
     notify();

@@ -127,6 +127,11 @@ class LocalShard {
   virtual bool lacks_voters() { return false; }
   // Returns whether a majority of the replicas has enough free disk space. Leader only.
   virtual raft::DiskRoom disk_room() const { return raft::DiskRoom::kEnough; }
+  // Returns false if this server's own disk has fewer bytes free.
+  bool has_disk_space_for(std::uint64_t bytes) const {
+    const std::optional<DiskSpace> disk = options_.probe->disk();
+    return !disk || disk->free_bytes >= bytes;
+  }
   // Returns the level that all replicas support, as it is reported to other processes.
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 
@@ -229,6 +234,7 @@ class LocalShard {
     // size, because the client would be disconnected if it held too much.
     if (caller.takes_slow_replies)
       context.slow_reply_bytes_max = is_write ? store_.memory_limits().scratch_bytes_max : SIZE_MAX;
+    const Store::TouchScope touch(store_, !call.no_touch);
     noloop_client_ = call.noloop_client;
     state_.execute(*call.row, context, shared);
     noloop_client_ = 0;

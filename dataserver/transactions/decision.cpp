@@ -88,7 +88,7 @@ std::string too_many_writes_error() {
   return fmt::format(
       "ERR a command on keys of several slots writes at most {}, and has written nothing; give its keys one "
       "hash tag, or use a database from 1 to 15",
-      format_bytes(limits::replica_command_bytes_max));
+      format_bytes(limits::ordinary_command_bytes_max));
 }
 
 std::string unreadable_copies_error(const Error& why) {

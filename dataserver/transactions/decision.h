@@ -26,7 +26,7 @@ struct TransactionDecision {
 // Returns the maximum size of a transaction's commit record, which holds the commands for all shards and the
 // replies that are already known.
 inline std::size_t outcome_bytes_max() {
-  return limits::replica_command_bytes_max + limits::kMiB;
+  return limits::ordinary_command_bytes_max + limits::kMiB;
 }
 std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);

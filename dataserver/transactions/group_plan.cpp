@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "dataserver/transactions/decision.h"
 #include "dataserver/transactions/part_check.h"
 
 namespace ringhold {
@@ -40,6 +41,16 @@ void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   }
 }
 
+// Returns a lower bound for the size of the commit record. Each word needs a byte for its length.
+std::size_t least_outcome_bytes(const TransactionPlan& plan) {
+  std::size_t bytes = 0;
+  for (const TransactionPlan::Share& share : plan.shares) {
+    if (share.commands.empty()) continue;
+    for (const std::string_view word : share.commands.arguments()) bytes += word.size() + 1;
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic, RespVersion resp,
@@ -51,6 +62,8 @@ Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic
   Result<TransactionPlan> plan =
       plan_transaction(without_atomic(*find_command_row(command->args), command->args), std::move(topology));
   if (!plan) return plan.error();
+  // The decision would refuse it too, but only after all its slots have been locked and its commands checked.
+  if (least_outcome_bytes(*plan) > outcome_bytes_max()) return Error{too_many_writes_error()};
   command->plan = std::move(*plan);
   command->part_checks = plan_part_checks(command->plan);
   return PlannedCommandPtr(std::move(command));

@@ -212,7 +212,8 @@ Result<void> FitCheck::take(const Record& record) {
         fmt::format("key '{}' has a kind of value that its shard does not know yet: upgrade all its servers",
                     printable(record.key))};
   // Count the key twice, to leave room for the temporary name under which a large value is built.
-  const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
+  const std::size_t step_bytes_max = durable_step_bytes_max(info.level);
+  const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > step_bytes_max;
   const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;
   if (!is_whole && (is_incompatible || record.is_last))
@@ -222,7 +223,7 @@ Result<void> FitCheck::take(const Record& record) {
         record.database, record.key,
         {IncompatibilityKind::kTooLarge,
          fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
-                     exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : "")});
+                     exceeds_step ? ", and with its key " + format_bytes(step_bytes_max) : "")});
     return {};
   }
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;

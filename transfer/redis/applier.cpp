@@ -276,10 +276,11 @@ Result<void> Applier::check_size(const WriteBatch& batch) const {
 Result<void> Applier::send_steps_before(const WriteBatch& batch) {
   for (const std::size_t shard : shards_) {
     const TargetShard& to = run_.target().shards[shard];
-    if (!to.info.is_durable || batch.bytes_for(shard) <= durable_step_bytes_max()) continue;
-    return Error{fmt::format(
-        "the source has executed a command or transaction with {} for shard '{}', which takes {}",
-        format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(durable_step_bytes_max()))};
+    const std::size_t bytes_max = durable_step_bytes_max(to.info.level);
+    if (!to.info.is_durable || batch.bytes_for(shard) <= bytes_max) continue;
+    return Error{
+        fmt::format("the source has executed a command or transaction with {} for shard '{}', which takes {}",
+                    format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(bytes_max))};
   }
   return send(1);
 }

@@ -150,7 +150,7 @@ Result<void> SpanningReader::run_on_copies(const SpanningWrite& write, WriteBatc
   KeyToBatch sink(write.destination, shard, batch);
   Result<void> yielded =
       yield_keys(store, SlotSet().set(slot_of(write.destination).value), kBeforeAllDeadlines, sink);
-  return yielded && batch.bytes() > durable_step_bytes_max() ? too_large_to_follow(write.words) : yielded;
+  return yielded && batch.bytes() > limits::kCopyBytesMax ? too_large_to_follow(write.words) : yielded;
 }
 
 }  // namespace ringhold::transfer

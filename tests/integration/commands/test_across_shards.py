@@ -133,6 +133,9 @@ def the_size_of_keys_matters_only_for_copies():
         assert re.search(rb'ringhold_copied_key_bytes{shard="[abc]"} ', client.command("METRICS"))
         assert client.command("LTRIM", "large", 0, 2999) == "OK"
         assert "writes at most 16.0 MB" in str(client.command("RENAME", "large", "small"))
+        for words in (("MULTI",), ("DEL", "large"), ("SET", "small", bytes(18 << 20))):
+            client.command(*words)
+        assert "writes at most 16.0 MB" in str(client.command("EXEC"))
         assert client.command("LTRIM", "large", 0, 999) == "OK" and client.command("RENAME", "large", "small") == "OK"
         assert [client.command("LLEN", key) for key in ("large", "small")] == [0, 1000]
         assert client.command("DEL", "small") == 1 and client.command("COPY", "large", "small") == 0

@@ -111,11 +111,11 @@ def the_size_of_a_durable_value_refuses_a_whole_transaction():
     with ReplicatedCluster(1, 2) as cluster, cluster.proxy.connect(timeout=30) as client:
         owners = cluster.owners()
         text, far = (keys_of(owners, server, 1)[0] for server in sorted(set(owners)))
-        assert client.command("SETRANGE", text, 16 * MB - 100, "x") == 16 * MB - 99
+        assert client.command("SETRANGE", text, 128 * MB - 100, "x") == 128 * MB - 99
         for counter in (f"{{{text}}}n", far):
             assert is_refused(transaction(client, ("INCR", counter), *[("APPEND", text, "x" * 60)] * 2), "exceeds maximum")
             assert is_refused(transaction(client, ("INCR", counter), ("SETBIT", f"{{{text}}}bits", 1 << 30, 1)), "out of range")
-            assert client.command("EXISTS", counter) == 0 and client.command("STRLEN", text) == 16 * MB - 99
+            assert client.command("EXISTS", counter) == 0 and client.command("STRLEN", text) == 128 * MB - 99
 
 
 @case(timeout=60)
@@ -155,7 +155,7 @@ def a_flush_that_is_rolled_back_leaves_a_group_reader_waiting():
         assert client.command("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM") == "OK"
         reader.send_command("XREADGROUP", "GROUP", "group", "reader", "BLOCK", 0, "STREAMS", "stream", ">")
         eventually(lambda: b"blocked_clients:1\r\n" in client.command("INFO", "clients"), "the reader waits")
-        assert is_refused(transaction(client, ("FLUSHDB",), ("SETRANGE", "large", 20 * MB, "x")), "exceeds maximum")
+        assert is_refused(transaction(client, ("FLUSHDB",), ("SETRANGE", "large", 128 * MB, "x")), "exceeds maximum")
         assert client.command("XADD", "stream", "1-1", "f", "v") == b"1-1"
         assert reader.reply() == [[b"stream", [[b"1-1", [b"f", b"v"]]]]]
 

@@ -118,7 +118,7 @@ def reasons(report):
 
 @case(timeout=120)
 def misfits_are_named():
-    with RealRedis("redis7", "--databases", 32) as source, ReplicatedCluster(1, 1) as target:
+    with RealRedis("redis7", "--databases", 32) as source, ReplicatedCluster(1, 1, flags=("--value-bytes-max", "16mb")) as target:
         node = target.proxy
         send(source, ("SET", "fits", 1), ("SETRANGE", "video", 17 << 20, "x"))
         send(source, ("SET", "far", 1), database=20)

@@ -76,6 +76,13 @@ def a_lone_server_makes_room_by(flushes):
 
 
 @case(timeout=90)
+def a_command_that_is_larger_than_the_free_space_is_refused():
+    with lone_server() as (server, _):
+        assert is_refused(ask(server, "SET", "large", bytes(90 << 20)))
+        assert ask(server, "SET", "small", 1) == "OK" and ask(server, "DBSIZE") == 1
+
+
+@case(timeout=90)
 def reads_outlast_the_reserve_and_a_restart():
     with lone_server() as (server, disk):
         keys = fill_with_keys(server)

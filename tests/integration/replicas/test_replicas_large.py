@@ -34,12 +34,12 @@ def large_value_does_not_unseat_the_leader():
 
 @case(timeout=60, slow=True)
 def larger_value_is_refused():
-    """By the shard, which says its limit, and by a data server already as it arrives, as Redis does; the shard does not notice."""
-    with ReplicatedCluster() as cluster:
-        for node, reason in ((cluster.proxy, "16 MB"), (cluster.leader(), "invalid bulk length")):
+    """By the shard, and by a data server already as it arrives, as Redis does; the shard does not notice."""
+    with ReplicatedCluster(flags=("--value-bytes-max", "1mb")) as cluster:
+        for node, reason in ((cluster.proxy, "exceeds maximum"), (cluster.leader(), "invalid bulk length")):
             with node.redis() as client:
                 try:
-                    client.set("larger", "x" * (20 << 20))
+                    client.set("larger", "x" * (2 << 20))
                 except redis.ResponseError as error:
                     assert reason in str(error), error
                 else:

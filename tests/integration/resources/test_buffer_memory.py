@@ -342,7 +342,7 @@ def a_stopped_proxy_does_not_keep_the_memory():
 
 
 @case(slow=True)
-def the_largest_value_of_a_durable_shard_needs_32_mb():
+def a_value_of_16_mb_needs_32_mb_of_buffers():
     value = b"x" * (16 * MB - 1024)
     with ReplicatedCluster(2, flags=("--buffer-memory", "32mb")) as cluster:
         for node in (cluster.proxy, cluster["a1"], cluster["a2"]):

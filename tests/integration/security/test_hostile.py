@@ -91,7 +91,7 @@ BOTH = {"dataserver": dataserver, "proxy": proxy}
 MALFORMED = {
     "negative bulk": b"*1\r\n$-1\r\n",
     "very negative bulk": b"*1\r\n$-9223372036854775808\r\n",
-    "huge array": b"*1048577\r\n",
+    "huge array": b"*5242881\r\n",
     "array overflowing 32 bits": b"*4294967297\r\n$4\r\nPING\r\n",
     "array overflowing 64 bits": b"*18446744073709551617\r\n$4\r\nPING\r\n",
     "huge bulk": b"*2\r\n$3\r\nGET\r\n$536870913\r\n",
@@ -158,7 +158,7 @@ def nothing_is_reserved_for_announced_bytes(place):
             connection.send(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$536870912\r\nbegin")
         many = [target.node.connect() for _ in range(50)]
         for connection in many:
-            connection.send(b"*1048576\r\n$3\r\nDEL\r\n$1\r\nx\r\n")
+            connection.send(b"*5242880\r\n$3\r\nDEL\r\n$1\r\nx\r\n")
         time.sleep(1)
         for connection in connections + many:
             connection.close()

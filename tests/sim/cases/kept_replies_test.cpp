@@ -39,7 +39,7 @@ struct CrowdedShard : SmallRecords, ClusterWorld {
   bool is_job(const std::string& reply) const { return reply.size() > job.size(); }
   std::string jobs_left() { return ask(*other, {"LLEN", "jobs"}); }
 
-  testing::ShrunkLimit command{limits::replica_command_bytes_max, 100'000};
+  testing::ShrunkLimit command{limits::ordinary_command_bytes_max, 100'000};
   const std::string job = std::string(50'000, 'j');
   RespClient* other = nullptr;
   UnixMs deadline = 0;

@@ -103,7 +103,7 @@ TEST_CASE("long work: nobody waits for a home that has stopped") {
 
 TEST_CASE("long work: a value that is too large to be written is refused before it is unpacked") {
   LongWorkWorld w(50'000);
-  const testing::ShrunkLimit writes(limits::replica_command_bytes_max, 20'000);
+  const testing::ShrunkLimit writes(limits::ordinary_command_bytes_max, 20'000);
   const auto before = w.work();
   CHECK(w.ask(w.client, {"RENAME", w.source, w.target}).find("writes at most") != std::string::npos);
   CHECK((w.work() - before).count() < w.building.count() / 2);

@@ -36,7 +36,8 @@ constexpr std::array kCrowdDrills = {CrowdDrill::kFailovers,  CrowdDrill::kCalm,
 
 // Each request fits, but for RequestShape::kOversized; some dozen large ones together do not.
 const KnobRow kCrowdKnobs[] = {
-    {"replica_command_bytes_max", limits::replica_command_bytes_max, 200 * limits::kKiB},
+    {"durable_value_bytes_max", limits::durable_value_bytes_max, 200 * limits::kKiB},
+    {"ordinary_command_bytes_max", limits::ordinary_command_bytes_max, 200 * limits::kKiB},
     {"transaction_reply_bytes_max", limits::transaction_reply_bytes_max, 200 * limits::kKiB},
 };
 

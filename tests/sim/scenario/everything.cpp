@@ -54,7 +54,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       meter_(world),
       oracle_([&world] { return true_wall_ms(world.now()); }, first_complaint_to(world),
               {has_no_certain_keys(plan),
-               plan.replicas > 0 ? limits::replica_command_bytes_max : limits::kValueBytesMax,
+               plan.replicas > 0 ? limits::durable_value_bytes_max : limits::kValueBytesMax,
                plan.first_level < kOwnLevel}),
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.is_untagged}, oracle_,
             first_complaint_to(world)) {

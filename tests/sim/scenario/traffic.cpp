@@ -53,7 +53,7 @@ std::vector<KnobRow> knobs_of_traffic(const Plan& plan) {
   }
   if (rng.one_in(2)) rows.push_back({"kept_read_bytes_max", limits::kept_read_bytes_max, 4 * kKiB});
   if (rng.one_in(3)) return rows;
-  rows.push_back({"replica_command_bytes_max", limits::replica_command_bytes_max, 128 * kKiB});
+  rows.push_back({"ordinary_command_bytes_max", limits::ordinary_command_bytes_max, 128 * kKiB});
   rows.push_back({"reply_records_bytes_max", memory_caps.reply_records_bytes_max, limits::kMiB});
   rows.push_back({"unacknowledged_bytes_max", limits::unacknowledged_bytes_max, 16 * kKiB});
   return rows;

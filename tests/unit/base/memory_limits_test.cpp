@@ -19,11 +19,11 @@ TEST_CASE("memory limits: they are shares of --buffer-memory") {
   CHECK(small.script_messages_bytes_max == 12 * limits::kMiB);
 }
 
-TEST_CASE("memory limits: the largest value of a durable shard always fits") {
+TEST_CASE("memory limits: the value of an ordinary command always fits") {
   const MemoryLimits least = memory_limits_for(limits::kBufferBytesMin);
-  CHECK(least.reply_bytes_max > limits::replica_command_bytes_max);
-  CHECK(least.script_reply_bytes_max > limits::replica_command_bytes_max);
-  CHECK(least.script_writes_bytes_max > limits::replica_command_bytes_max);
+  CHECK(least.reply_bytes_max > limits::ordinary_command_bytes_max);
+  CHECK(least.script_reply_bytes_max > limits::ordinary_command_bytes_max);
+  CHECK(least.script_writes_bytes_max > limits::ordinary_command_bytes_max);
 }
 
 }  // namespace

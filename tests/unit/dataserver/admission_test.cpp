@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/command/lookup_error.h"
+#include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {
 namespace {
@@ -74,12 +75,38 @@ TEST_CASE("admit: a cache refuses a stamped write, unless it is a numbered part"
 }
 
 TEST_CASE("admit: the log limits the bytes of a command") {
-  const std::string bytes(limits::replica_command_bytes_max + limits::kMiB + 1, 'x');
+  const testing::ShrunkLimit value(limits::durable_value_bytes_max, 8 * limits::kMiB);
+  const std::string bytes(10 * limits::kMiB + 1, 'x');
   const Words set = {"set", "k", "v"};
   CHECK(verdict_on(set, kByLog, {.encoded = std::string_view(bytes).substr(1)}).action == Action::kLog);
   CHECK(verdict_on(set, kByLog, {.encoded = bytes}).error ==
-        "ERR a command to a shard with --data-dir is limited to 16 MB");
+        "ERR a command to a shard with --data-dir is limited to 10 MB");
   CHECK(verdict_on(set, kCache, {.encoded = bytes}).action == Action::kRun);
+}
+
+TEST_CASE("admit: the log limits each value, but not the payload of RESTORE") {
+  const testing::ShrunkLimit value(limits::durable_value_bytes_max, limits::kMiB);
+  const std::string larger(limits::kMiB + 1, 'x');
+  const std::string_view largest = std::string_view(larger).substr(1);
+  const Call call{.encoded = larger};
+  CHECK(verdict_on({"rpush", "k", largest}, kByLog, call).action == Action::kLog);
+  CHECK(verdict_on({"restore", "k", "0", larger}, kByLog, call).action == Action::kLog);
+  for (const Words& words : {Words{"rpush", "k", larger},
+                             Words{"transact", "1", "k", "0", "2", "incr", "k", "3", "set", "k", larger}})
+    CHECK(verdict_on(words, kByLog, call).error ==
+          "ERR a value on a shard with --data-dir is limited to 1 MB");
+}
+
+TEST_CASE("admit: a log of an older level takes only ordinary commands") {
+  const testing::ShrunkLimit ordinary(limits::ordinary_command_bytes_max, limits::kMiB);
+  const std::string bytes(2 * limits::kMiB + 1, 'x');
+  const Words set = {"set", "k", "v"};
+  AdmissionFacts facts = kByLog;
+  CHECK(verdict_on(set, facts, {.encoded = bytes}).action == Action::kLog);
+  facts.level = kLevelOfLargeCommands - 1;
+  CHECK(verdict_on(set, facts, {.encoded = std::string_view(bytes).substr(1)}).action == Action::kLog);
+  CHECK(verdict_on(set, facts, {.encoded = bytes}).error ==
+        "ERR a command to a shard with --data-dir is limited to 1 MB until all its replicas are upgraded");
 }
 
 }  // namespace

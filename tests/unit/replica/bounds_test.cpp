@@ -237,7 +237,7 @@ TEST_CASE_FIXTURE(BoundedShard,
 TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up") {
   SUBCASE("for retries") {
     memory_limits.reply_records_bytes_max = kLarge;
-    const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
+    const ShrunkLimit command(limits::ordinary_command_bytes_max, kValueBytesMax);
     stamps = true;
     apply(repeated({"GETEX", "k"}));
     CHECK(follower->shard.records().size() == 40);
@@ -267,7 +267,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
 
 TEST_CASE_FIXTURE(BoundedShard,
                   "bounds: a batch ends behind scripts that have written, returned or published much") {
-  const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
+  const ShrunkLimit command(limits::ordinary_command_bytes_max, kValueBytesMax);
   for (const char* text : {"redis.call('SET', 'a', redis.call('GET', 'k'))", "return redis.call('GET', 'k')",
                            "redis.call('PUBLISH', 'c', redis.call('GET', 'k'))"}) {
     CAPTURE(text);

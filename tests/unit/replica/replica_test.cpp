@@ -282,7 +282,7 @@ TEST_CASE("replica: a pipeline stops at --max-memory") {
 }
 
 TEST_CASE("replica: commands that a batch did not get to are executed next, once and in their order") {
-  const testing::ShrunkLimit small_batches(limits::replica_command_bytes_max, 100);
+  const testing::ShrunkLimit small_batches(limits::ordinary_command_bytes_max, 100);
   Server server;
   wait_for_own_level(server);
   server.memory.bytes_max = 1'000'000;

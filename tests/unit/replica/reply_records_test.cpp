@@ -137,7 +137,7 @@ struct FullRecords {
   Verdict retry(std::uint64_t session) { return records.look_up({session, 1, 1, kNow}, kNow).verdict; }
 
   const MemoryLimits memory_limits{.reply_records_bytes_max = 100'000};
-  testing::ShrunkLimit command{limits::replica_command_bytes_max, 10'000};
+  testing::ShrunkLimit command{limits::ordinary_command_bytes_max, 10'000};
   ReplyRecords records{memory_limits};
 };
 

@@ -83,7 +83,7 @@ TEST_CASE("RequestParser: Redis's protocol errors, the same for every split") {
   };
   const Case cases[] = {
       {"*3000000000\r\n", "invalid multibulk length"},
-      {"*1048577\r\n", "invalid multibulk length"},
+      {"*5242881\r\n", "invalid multibulk length"},
       {"*99999999999999999999999\r\n", "invalid multibulk length"},
       {"*x\r\n", "invalid multibulk length"},
       {"*\r\n", "invalid multibulk length"},
