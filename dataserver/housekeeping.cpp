@@ -55,7 +55,7 @@ void Housekeeping::relocate_blocks(std::size_t steps) {
 }
 
 void Housekeeping::expire() {
-  if (!expires_keys_) return;
+  if (!expires_keys_ || is_expiry_paused_) return;
   if (shard_.store().expire_slice(shard_.clock().reclaim_time(), limits::expiry_slice_keys).more)
     expiry_timer_->start(limits::kExpiryPause);
 }

@@ -18,6 +18,7 @@ class Housekeeping {
   void tick();
   // An expired key counts as a change, so a stopping cache would write its final backup again and again.
   void stop_expiry() { expires_keys_ = false; }
+  void pause_expiry(bool pauses) { is_expiry_paused_ = pauses; }
   // See DataServer::relocate_blocks.
   void relocate_blocks(std::size_t steps);
 
@@ -40,6 +41,7 @@ class Housekeeping {
   MemoryReclaimer reclaimer_{shard_.store()};
   Compactor forced_compactor_{shard_.store(), {.moves_all = true, .trims = false}};
   bool expires_keys_ = true;
+  bool is_expiry_paused_ = false;
 };
 
 }  // namespace ringhold

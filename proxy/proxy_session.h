@@ -25,6 +25,9 @@ class ProxySession final : public RespSession {
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
   bool is_sharded(Database database) const override;
   bool awaits_script() const override;
+  bool is_read_only_script(const CommandRow& row, std::string_view name) override {
+    return cluster_.is_read_only_script(row, name);
+  }
   Upstream& upstream() override { return cluster_; }
   bool overloaded() const override { return cluster_.overloaded(); }
   bool has_unsent() const override { return cluster_.has_unsent(); }

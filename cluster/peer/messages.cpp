@@ -322,6 +322,8 @@ constexpr std::uint8_t kTrackingBits = 7U << kTrackingShift;
 constexpr std::uint8_t kHasSeries = 128;
 // Likewise: see CommandMessage::is_first_attempt.
 constexpr std::uint8_t kIsFirstAttempt = 64;
+// Likewise: see CommandMessage::no_touch.
+constexpr std::uint8_t kNoTouch = 32;
 
 void write_message(ByteBuffer& out, const CommandMessage& message) {
   write_command_head(out, message);
@@ -345,7 +347,7 @@ void write_command_head(ByteBuffer& out, const CommandMessage& message) {
   if (shares_stamp) writer.u8(static_cast<std::uint8_t>(message.sharing));
   const bool has_series = message.series != 0;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(message.role) |
-                                      (has_series ? kHasSeries : 0U) |
+                                      (has_series ? kHasSeries : 0U) | (message.no_touch ? kNoTouch : 0U) |
                                       (message.is_first_attempt ? kIsFirstAttempt : 0U)));
   if (has_series) writer.varint(2 * std::uint64_t{message.series} + (message.may_end_series ? 1U : 0U));
   writer.varint(message.client);
@@ -374,7 +376,8 @@ bool read_message(std::string_view body, CommandMessage& message) {
   if (resp != 2 && resp != 3) return false;
   message.resp = static_cast<RespVersion>(resp);
   const std::uint8_t role = in.u8();
-  message.role = static_cast<Role>(role & ~(kHasSeries | kIsFirstAttempt));
+  message.role = static_cast<Role>(role & ~(kHasSeries | kIsFirstAttempt | kNoTouch));
+  message.no_touch = (role & kNoTouch) != 0;
   message.is_first_attempt = (role & kIsFirstAttempt) != 0;
   if (message.role > Role::kAdmin) return false;
   const std::uint64_t series = (role & kHasSeries) != 0 ? in.varint() : 0;

@@ -356,6 +356,8 @@ struct CommandMessage {
   bool may_end_series = false;
   // The sender has made the stamp for this message, so no other copy of the command exists yet.
   bool is_first_attempt = false;
+  // The command does not count as a use of its keys. Only for servers of kLevelOfSameResults.
+  bool no_touch = false;
 };
 
 enum class ReplyStatus : std::uint8_t {

@@ -70,7 +70,8 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
                               stamp,
                               client_.database_of(row),
                               client_.tracking,
-                              !replies_.has_filter(ticket)};
+                              !replies_.has_filter(ticket),
+                              client_.no_touch};
   const KeySpec& keys = row.keys;
   if (keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 &&
       fits_into_run(row)) [[likely]]
@@ -82,7 +83,13 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   const CommandRow& row = command.row;
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
-  if (has_scripts && scripts_ != nullptr) remember_scripts(row, command.args);
+  if (has_scripts && scripts_ != nullptr) {
+    if (!is_transaction(row)) {
+      remember_scripts(row, command.args);
+    } else if (changes_scripts(row, command.args)) {
+      transaction_with_scripts_ = ticket;
+    }
+  }
   if (row.has(kBlocking)) was_last_wait_spread_ = false;
   if (!chooses_among_keys(row) || !try_spread_wait(command, ticket))
     pipeline().submit(command, *this, ticket);
@@ -182,7 +189,11 @@ void ClusterClient::submit_admin(const CommandRow& row, Args args, std::optional
 void ClusterClient::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) {
   if (replies_.was_slow(tag)) replies_.record_slow(tag, sink_arguments(arguments));
   if (scripts_ != nullptr) {
-    if (has_run_scripts(arguments)) forget_unused_scripts(reply, arguments);
+    if (transaction_with_scripts_ == tag) {
+      end_transaction_with_scripts(reply, arguments);
+    } else if (reply.error == ErrorKind::kScriptInvalid && has_run_scripts(arguments)) {
+      forget_refused_scripts(arguments);
+    }
     if (const auto text = loaded_script(reply.bytes, arguments))
       scripts_->keep_loaded(client_.tenant_id, *text);
   }
@@ -215,15 +226,41 @@ void ClusterClient::remember_scripts(const CommandRow& row, Args args) {
                        [this](std::string_view text) { scripts_->remember(client_.tenant_id, text); });
 }
 
-// Forgets scripts that the shard has refused, or whose transaction was not executed.
-void ClusterClient::forget_unused_scripts(const TypedReply& reply, std::string_view arguments) {
-  const bool is_nil = reply.bytes == "*-1\r\n" || reply.bytes == "_\r\n";
-  if (reply.error != ErrorKind::kScriptInvalid && !is_nil) return;
+bool ClusterClient::changes_scripts(const CommandRow& transaction, Args args) {
+  bool changes = false;
+  for_each_command(transaction, args, [&](const CommandRow& row, Args command) {
+    changes = changes || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
+    for_each_script_text(row, command, [&](std::string_view text) {
+      changes = changes || !scripts_->has(client_.tenant_id, text);
+    });
+  });
+  return changes;
+}
+
+// A transaction that was not executed has brought no script, and flushed none.
+void ClusterClient::end_transaction_with_scripts(const TypedReply& reply, std::string_view arguments) {
+  transaction_with_scripts_.reset();
+  if (arguments.empty() || !reply.bytes.starts_with('*') || is_nothing(reply.bytes)) return;
   const std::vector<std::string_view> args = sink_arguments(arguments);
-  const CommandRow& row = *find_command(args).row;
-  if (is_nil && row.id != CommandId::kTransactScripts) return;
-  for_each_script_text(row, args,
+  for_each_command(*find_command(args).row, args,
+                   [this](const CommandRow& row, Args command) { remember_scripts(row, command); });
+}
+
+void ClusterClient::forget_refused_scripts(std::string_view arguments) {
+  const std::vector<std::string_view> args = sink_arguments(arguments);
+  for_each_script_text(*find_command(args).row, args,
                        [this](std::string_view text) { scripts_->forget(client_.tenant_id, text); });
+}
+
+bool ClusterClient::is_read_only_script(const CommandRow& row, std::string_view name) {
+  if (row.id == CommandId::kEvalsha) {
+    const auto text = scripts_->find(client_.tenant_id, to_lower(name));
+    return text != nullptr && declares_no_writes(*text);
+  }
+  if (read_only_functions_ == nullptr)
+    read_only_functions_ =
+        std::make_unique<ReadOnlyFunctions>(router_, client_.id, [this] { replies_.resume(); });
+  return read_only_functions_->contains(name, client_.commands);
 }
 
 void ClusterClient::wait(const CommandRow& row, Args args, bool is_durable_alone) {
@@ -233,8 +270,7 @@ void ClusterClient::wait(const CommandRow& row, Args args, bool is_durable_alone
   const bool is_durable = router_.is_alone()
                               ? is_durable_alone
                               : std::ranges::all_of(router_.topology()->shards, &Shard::is_durable);
-  if (wanted->needs_log && !is_durable)
-    return replies_.error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
+  if (wanted->needs_log && !is_durable) return replies_.error(kNoLogToWaitFor);
   // A durable shard syncs each write before it acknowledges it.
   const std::string head =
       row.id == CommandId::kWaitaof ? fmt::format("*2\r\n:{}\r\n", is_durable ? 1 : 0) : "";

@@ -7,6 +7,7 @@
 
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/counted_subscriptions.h"
+#include "cluster/upstream/read_only_functions.h"
 #include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/spread_wait.h"
 #include "cluster/upstream/wait_command.h"
@@ -45,7 +46,15 @@ class ClusterClient : public Upstream, private ReplySink {
   // Returns true if the session must not start this command yet. Commands on keys and PUBLISH may queue
   // behind unsent commands. Other commands must wait, because they act on the connection or the process, or
   // could close the connection while earlier commands are unsent.
-  bool must_wait(const CommandRow& row) const { return !may_queue_behind_unsent(row) && has_unsent(); }
+  // Scripts wait for a transaction that decides which scripts are known.
+  bool must_wait(const CommandRow& row) const {
+    if (transaction_with_scripts_ && !row.passes_scripts() &&
+        (runs_scripts(row) || row.group == CommandGroup::kScripting))
+      return true;
+    return !may_queue_behind_unsent(row) && has_unsent();
+  }
+  // See SessionBackend::is_read_only_script. Precondition: this is a client of a proxy.
+  bool is_read_only_script(const CommandRow& row, std::string_view name);
   std::size_t bytes_in_flight() const {
     return (pipeline_ == nullptr ? 0 : pipeline_->held_bytes()) +
            (spread_wait_ == nullptr ? 0 : spread_wait_->held_bytes() + spread_wait_sender_->held_bytes());
@@ -105,7 +114,10 @@ class ClusterClient : public Upstream, private ReplySink {
   // itself.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
-  void forget_unused_scripts(const TypedReply& reply, std::string_view arguments);
+  // Returns true if the transaction brings a script that this process does not know, or flushes the scripts.
+  bool changes_scripts(const CommandRow& transaction, Args args);
+  void end_transaction_with_scripts(const TypedReply& reply, std::string_view arguments);
+  void forget_refused_scripts(std::string_view arguments);
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_run_replies(const UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override;
@@ -117,6 +129,9 @@ class ClusterClient : public Upstream, private ReplySink {
   const ClientState& client_;
   ReplyStream& replies_;
   ScriptTexts* scripts_;  // The texts of the scripts that clients have sent. Null in a data server.
+  // The transaction in flight for which changes_scripts() is true, if there is one.
+  std::optional<Ticket> transaction_with_scripts_;
+  std::unique_ptr<ReadOnlyFunctions> read_only_functions_;  // Null until an FCALL meets a pause.
   std::unique_ptr<ClientPipeline> pipeline_;
   // Sends the requests of `spread_wait_`. Created on first use.
   std::unique_ptr<Sender> spread_wait_sender_;

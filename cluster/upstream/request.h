@@ -99,6 +99,7 @@ struct ClientContext {
   Role role = Role::kClient;
   Database database;
   std::uint8_t tracking = 0;  // TrackingFlags
+  bool no_touch = false;      // CLIENT NO-TOUCH
   bool operator==(const ClientContext&) const = default;
 };
 

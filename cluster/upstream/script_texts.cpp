@@ -9,6 +9,18 @@
 
 namespace ringhold {
 
+namespace {
+
+// Many clients send the text each time: SHA-1 would take longer than all else that is done for them here.
+std::string fast_hash_of(std::string_view text) {
+  const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
+  std::string bytes(sizeof hash, '\0');
+  std::memcpy(bytes.data(), &hash, sizeof hash);
+  return bytes;
+}
+
+}  // namespace
+
 void ScriptTexts::count_in(BufferMemory& memory) {
   bytes_max_ = limits::script_texts_share(memory.limit());
   reserved_.emplace(memory);
@@ -30,20 +42,21 @@ void ScriptTexts::fit() {
   }
 }
 
-// Many clients send the text each time: SHA-1 would take longer than all else that is done for them here.
+bool ScriptTexts::has(TenantId tenant, std::string_view text) {
+  const std::string fast = fast_hash_of(text);
+  const std::lock_guard lock(mutex_);
+  return caches_[tenant].has(fast);
+}
+
 void ScriptTexts::remember(TenantId tenant, std::string_view text) {
   if (text.size() > bytes_max_) return;
-  const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
-  std::string fast(sizeof hash, '\0');
-  std::memcpy(fast.data(), &hash, sizeof hash);
+  std::string fast = fast_hash_of(text);
   const auto nothing = [](const std::string& /*name*/) {};
   const std::lock_guard lock(mutex_);
   Cache& cache = caches_[tenant];
-  if (const std::string* known = cache.seen.find(fast);
-      known != nullptr && cache.texts.find(*known) != nullptr)
-    return;
+  if (cache.has(fast)) return;
   std::string name = sha1_hex(text);
-  cache.seen.add(std::move(fast), name, sizeof hash, nothing);
+  cache.seen.add(std::move(fast), name, sizeof(XXH128_hash_t), nothing);
   auto kept = std::make_shared<const std::string>(text);
   if (Text* found = cache.texts.find(name); found != nullptr) {
     *found = std::move(kept);

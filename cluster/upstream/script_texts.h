@@ -30,6 +30,8 @@ class ScriptTexts {
   // Keeps the scripts of all tenants within their share of `memory`. Call it before anything else.
   void count_in(BufferMemory& memory);
   void remember(TenantId tenant, std::string_view text);
+  // Returns true if the text is remembered. This counts as a use of it.
+  bool has(TenantId tenant, std::string_view text);
   // The shards have accepted SCRIPT LOAD of this text: other texts do not displace it.
   void keep_loaded(TenantId tenant, std::string_view text);
   bool is_loaded(TenantId tenant, std::string_view name);
@@ -62,6 +64,10 @@ class ScriptTexts {
     // Their names, by a faster hash.
     RecentlyUsed<std::string> seen{limits::scripts_max, limits::kScriptTextBytesMax};
 
+    bool has(const std::string& fast_hash) {
+      const std::string* name = seen.find(fast_hash);
+      return name != nullptr && texts.find(*name) != nullptr;
+    }
     std::size_t bytes() const {
       constexpr std::size_t kNodeBytes = 256;
       return texts.bytes() + (texts.size() + seen.size()) * kNodeBytes;

@@ -34,6 +34,7 @@ struct ClientCommand {
   // True if the command may share a request with other commands. The sink must then implement
   // on_run_replies().
   bool may_join_run = false;
+  bool no_touch = false;        // True after CLIENT NO-TOUCH ON.
   bool keeps_retrying = false;  // True if a subscription must not fail while its shard is unreachable.
   // True if a blocking command should fail at the usual deadline when its shard is unreachable.
   bool fails_if_unreachable = false;
@@ -41,7 +42,7 @@ struct ClientCommand {
 
   // Returns the settings with which the shard executes the command. The role is at most kAdmin, even for a
   // client with a node's certificate, because a node's rights are only for links between servers.
-  ClientContext context() const { return {resp, std::min(role, Role::kAdmin), database, tracking}; }
+  ClientContext context() const { return {resp, std::min(role, Role::kAdmin), database, tracking, no_touch}; }
 };
 
 class Sender {

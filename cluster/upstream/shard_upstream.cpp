@@ -444,6 +444,7 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   message.role = request.context.role;
   message.client = request.origin.sender->client();
   message.tracking = request.context.tracking;
+  message.no_touch = request.context.no_touch && lane.link->peer_level() >= kLevelOfSameResults;
   message.deadline = lane.link->log_time() + left.count();
   message.version = topology_.version();
   message.term = lane.link->leadership().term;

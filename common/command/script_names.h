@@ -19,6 +19,12 @@ inline bool is_flush_option(std::span<const std::string_view> options) {
                                                      equals_ignore_case(options[0], "async")));
 }
 
+// Whether the script's first line has the flag `no-writes`. A substring search is enough, because the shard
+// refuses a first line that has these words outside its flags.
+inline bool declares_no_writes(std::string_view script) {
+  return script.starts_with("#!") && script.substr(0, script.find('\n')).contains("no-writes");
+}
+
 // Whether a library of functions, or a function of it, can have this name.
 inline bool is_library_name(std::string_view name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), [](char letter) {

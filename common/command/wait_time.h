@@ -32,4 +32,8 @@ Result<WantedCopies> copies_wanted(const CommandRow& row, std::span<const std::s
 // Whether one that may wait (kMayBlock) is to: its options are valid, and BLOCK is among them.
 bool asks_to_wait(std::span<const std::string_view> args);
 
+// The error of a WAITAOF that asks for a local copy on a cache.
+inline constexpr std::string_view kNoLogToWaitFor =
+    "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.";
+
 }  // namespace ringhold

@@ -52,14 +52,14 @@ std::string client_info_line(const ClientState& client, MonoTime now) {
   const std::size_t total_bytes = sizeof(ClientState) + client.input_bytes + client.output_bytes;
   return fmt::format(
       "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
-      "qbuf={} qbuf-free=0 "
+      "watch={} qbuf={} qbuf-free=0 "
       "argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl={} oll=0 omem=0 tot-mem={} events=r cmd={} user={} redir={} "
       "resp={} "
       "lib-name={} lib-ver={}{}{}",
       client.id, client.address.text(), client.local_address.text(), client.name,
       seconds_between(client.connected_at, now), seconds_between(client.last_active_at, now),
       flag_letters(client), client.database_number(), client.channels, client.patterns, client.shard_channels,
-      client.queued, client.input_bytes, client.output_bytes, total_bytes,
+      client.queued, client.watched, client.input_bytes, client.output_bytes, total_bytes,
       client.last_command == nullptr ? "NULL" : client.last_command->name, client.user,
       client.tracking_redirect, static_cast<int>(client.version), client.lib_name, client.lib_version,
       client.blocked_on.empty() ? "" : " blocked-on=", client.blocked_on);

@@ -89,6 +89,7 @@ struct ClientState {
   std::shared_ptr<const ClientNames> names;  // null: it has none; shared with copies of this state
   std::string blocked_on;                    // BlockedCommand::keys_text
   std::int64_t queued = -1;                  // commands between MULTI and EXEC; -1: there was no MULTI
+  std::size_t watched = 0;                   // keys
 
   // A database's number, as the client sees it; and that of the selected one.
   int number_of(Database which) const {

@@ -83,6 +83,9 @@ class SessionBackend {
   // Returns true if a long-running script is blocking the selected database. In that case, PING is passed to
   // execute().
   virtual bool awaits_script() const { return false; }
+  // Returns true if the script that EVALSHA names, or the function that FCALL names, is known to have the flag
+  // `no-writes`. A backend that has to ask the shards returns false, and resumes the session when it knows.
+  virtual bool is_read_only_script(const CommandRow& /*row*/, std::string_view /*name*/) { return false; }
   // Returns how many copies are made of a command for a shard. By default there is one for retries and one in
   // the link's output.
   virtual std::size_t request_copies() const { return 2; }

@@ -4,6 +4,7 @@
 
 #include "common/base/text.h"
 #include "common/command/command_traits.h"
+#include "common/command/script_names.h"
 #include "common/session/resp_session.h"
 
 namespace ringhold {
@@ -14,18 +15,13 @@ bool may_write(const CommandRow& row) {
   return row.is_write() || is_message(row) || (is_script(row) && !row.is_read_only());
 }
 
-// A substring search is enough, because the shard refuses a first line that has "no-writes" outside its
-// flags.
-bool declares_no_writes(std::string_view script) {
-  return script.starts_with("#!") &&
-         script.substr(0, script.find('\n')).find("no-writes") != std::string_view::npos;
-}
-
 }  // namespace
 
 // Returns true if CLIENT PAUSE WRITE suspends the command. PFCOUNT is included because Redis pauses it too.
-bool is_paused_as_write(const CommandRow& row, Args args) {
+bool is_paused_as_write(const CommandRow& row, Args args, SessionBackend& backend) {
   if (row.id == CommandId::kEval) return !declares_no_writes(args[1]);
+  if (row.id == CommandId::kEvalsha || row.id == CommandId::kFcall)
+    return !backend.is_read_only_script(row, args[1]);
   return may_write(row) || row.id == CommandId::kPfcount;
 }
 

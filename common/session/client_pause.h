@@ -1,5 +1,5 @@
-// CLIENT PAUSE and CLIENT UNPAUSE, which suspend the clients of one process. Links between servers, elections
-// and key expiry continue.
+// CLIENT PAUSE and CLIENT UNPAUSE, which suspend the clients of one process. Links between servers and
+// elections continue.
 #pragma once
 
 #include <atomic>
@@ -13,10 +13,11 @@
 
 namespace ringhold {
 
+class SessionBackend;
 struct SessionEnvironment;
 
 // Returns true if CLIENT PAUSE WRITE suspends the command.
-bool is_paused_as_write(const CommandRow& row, Args args);
+bool is_paused_as_write(const CommandRow& row, Args args, SessionBackend& backend);
 
 // The pause state of a process. It is thread-safe, and all event loops share it.
 class Pause {
@@ -25,6 +26,7 @@ class Pause {
   bool may_be_active() const { return may_be_active_.load(std::memory_order_relaxed); }
   // Returns how long a command must wait. The result is zero or negative if it need not wait.
   std::chrono::microseconds left(bool is_write, MonoTime now);
+  bool holds_writes(MonoTime now) { return may_be_active() && left(/*is_write=*/true, now).count() > 0; }
   // Starts or extends a pause. An existing pause is never shortened.
   void extend(bool is_for_all, MonoTime until);
   void end();

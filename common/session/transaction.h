@@ -71,6 +71,7 @@ class Transaction {
   bool has_room_to_watch(Args keys) const;
   void watch(std::string_view key, std::string_view state, Database database);
   bool watches() const { return !watched_.empty(); }
+  std::size_t watched_keys() const { return watched_.size(); }
   // A WATCH got an error, so its keys are unguarded, and EXEC must execute nothing.
   void fail_watch() { has_failed_watch_ = true; }
   void unwatch() {
@@ -93,6 +94,8 @@ class Transaction {
     return session_commands_ > 0 || !needs_shard() || database().value_or(selected) != selected;
   }
   std::size_t commands_for_shard() const { return needs_shard() ? commands_.size() - session_commands_ : 0; }
+  // How many commands at the beginning the session answers before the shard executes its own.
+  std::size_t early_commands() const { return early_commands_; }
   // The ids of the commands for the shard, in order.
   std::vector<CommandId> ids_for_shard() const;
   // Whether the session answers a queued command, and that command's arguments, which are valid until the
@@ -107,6 +110,8 @@ class Transaction {
     kAnywhere,  // it needs no keys: that server if the transaction has commands for one, else the session
     kSession,   // the process that the client is connected to
   };
+  // On which later commands of the transaction a command for the session has an effect.
+  enum class Reach : std::uint8_t { kNone, kWrites, kAll };
   struct Command {
     std::uint32_t first = 0;  // index of its first argument
     std::uint32_t count = 0;  // of its arguments
@@ -115,6 +120,10 @@ class Transaction {
   };
 
   static std::optional<Place> place_of(const CommandRow& row, Args args, bool is_sharded);
+  static Reach reach_of(const CommandRow& row, Args args);
+  // Records the place of the next command in the order. Returns false if the transaction can no longer be
+  // executed as if in that order.
+  bool keep_order(const CommandRow& row, Args args, Place place);
   std::string_view argument(std::size_t index) const;
   std::string_view text_of(std::size_t number);
   void add_keys(Database database);
@@ -133,11 +142,15 @@ class Transaction {
   std::size_t key_bytes_ = 0;        // of those: the combined command may have them twice
   // The state of each watched key.
   std::map<std::string, std::string, std::less<>> watched_;
-  std::size_t watched_bytes_ = 0;      // of those keys
-  Database watched_in_;                // the database of those keys
-  std::optional<Database> used_;       // that of the commands for the shard; none: there are none yet
-  std::optional<Database> selected_;   // by the last SELECT
-  std::size_t session_commands_ = 0;   // those that have Place::kSession
+  std::size_t watched_bytes_ = 0;     // of those keys
+  Database watched_in_;               // the database of those keys
+  std::optional<Database> used_;      // that of the commands for the shard; none: there are none yet
+  std::optional<Database> selected_;  // by the last SELECT
+  std::size_t session_commands_ = 0;  // those that have Place::kSession
+  std::size_t leading_commands_ = 0;  // at the beginning, which the session may answer before the shard
+  std::size_t early_commands_ = 0;    // the same, once a command for the shard has followed
+  Reach late_reach_ = Reach::kNone;   // the widest of the session's other commands
+  bool is_out_of_order_ = false;      // one of those reaches a command that the shard would execute before it
   std::vector<std::string_view> all_;  // the combined command's arguments, or those of command()
   std::deque<std::string> numbers_;    // texts of numbers in it
 };

@@ -51,7 +51,7 @@ std::string TransactionRunner::first_refusal(
   return {};
 }
 
-bool TransactionRunner::has_queued(bool (*test)(const CommandRow&, Args)) {
+bool TransactionRunner::has_queued(const std::function<bool(const CommandRow&, Args)>& test) {
   for (std::size_t i = 0; i < transaction_.commands(); ++i) {
     const Args args = transaction_.command(i);
     if (test(*find_command_row(args), args)) return true;
@@ -68,6 +68,7 @@ std::size_t TransactionRunner::held_bytes() const {
 void TransactionRunner::end() {
   transaction_.end();
   client_.queued = -1;
+  client_.watched = 0;
 }
 
 void TransactionRunner::answer(const CommandRow& row) {
@@ -98,6 +99,7 @@ void TransactionRunner::answer(const CommandRow& row) {
       return end();
     case CommandId::kUnwatch:
       transaction_.unwatch();
+      client_.watched = 0;
       return writer.ok();
     default:
       INVARIANT(false);
@@ -142,6 +144,7 @@ std::string_view TransactionRunner::end_watch(std::string_view reply) {
   for (const std::string& key : keys) {
     transaction_.watch(key, take_up_to(states, ' '), client_.database);
   }
+  client_.watched = transaction_.watched_keys();
   return "+OK\r\n";
 }
 
@@ -195,8 +198,28 @@ void TransactionRunner::begin_steps(const CommandRow& exec) {
   stepwise_exec_ =
       std::make_unique<StepwiseExec>(std::move(transaction_), replies_.begin_compound(), client_.database);
   end();
-  Transaction& transaction = stepwise_exec_->transaction;
-  if (!transaction.needs_shard()) return continue_steps();
+  StepwiseExec& steps = *stepwise_exec_;
+  if (steps.is_shard_due) steps.stamp = std::exchange(client_.stamp, {});
+  ReplyWriter(steps.reply, client_.version).array(steps.transaction.commands());
+  continue_steps();
+}
+
+void TransactionRunner::begin_shard_step() {
+  constexpr std::chrono::milliseconds kPollInterval{1};
+  if (replies_.is_closed()) return;
+  StepwiseExec& steps = *stepwise_exec_;
+  Transaction& transaction = steps.transaction;
+  // The backend was ready when EXEC began, but the early commands may have taken some time.
+  if (transaction.early_commands() > 0 && backend_.must_wait(transaction.row())) {
+    if (shard_step_timer_ == nullptr)
+      shard_step_timer_ = scheduler_.make_timer([this] { begin_shard_step(); });
+    return shard_step_timer_->start(kPollInterval);
+  }
+  steps.is_shard_due = false;
+  steps.row = nullptr;
+  steps.shard_reply_start = steps.reply.size();
+  client_.last_command = &command_row(CommandId::kExec);
+  client_.stamp = steps.stamp;
   client_.database = transaction.database().value_or(client_.database);
   if (execute_step(transaction.row(), transaction.arguments(client_.database, client_.caller_text())))
     end_shard_step();
@@ -207,7 +230,9 @@ bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
   replies_.begin_part(steps.row != nullptr ? row : command_row(CommandId::kExec), *this);
   steps.is_answered = false;
   steps.is_in_execute_step = true;
-  if (steps.row != nullptr) {
+  if (waits_for_copies(row)) {
+    count_copies(row, args);
+  } else if (steps.row != nullptr) {
     dispatch_(row, args, row);
   } else {
     execute_(row, args);
@@ -215,6 +240,12 @@ bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
   }
   steps.is_in_execute_step = false;
   return replies_.has_written() || steps.is_answered;
+}
+
+void TransactionRunner::count_copies(const CommandRow& row, Args args) {
+  std::vector<std::string_view> for_no_follower(args.begin(), args.end());
+  if (copies_wanted(row, args)) for_no_follower[args.size() - 2] = "0";
+  execute_(row, for_no_follower);
 }
 
 bool TransactionRunner::reserve_reply(std::size_t bytes) {
@@ -239,13 +270,17 @@ void TransactionRunner::complete_step(std::string_view reply) {
 void TransactionRunner::end_shard_step() {
   StepwiseExec& steps = *stepwise_exec_;
   client_.database = steps.database;
-  steps.shard_reply = steps.reply.view();
+  steps.shard_reply = steps.reply.view().substr(steps.shard_reply_start);
   auto elements = split_aggregate(steps.shard_reply);
   if (!elements || elements->size() != steps.transaction.commands_for_shard() ||
-      is_nothing(steps.shard_reply))
-    return end_steps();  // The shard has executed nothing.
+      is_nothing(steps.shard_reply)) {
+    // The shard has executed nothing.
+    steps.reply.clear();
+    steps.reply.append(steps.shard_reply);
+    return end_steps();
+  }
   record_executed(steps.transaction.ids_for_shard(), steps.shard_reply);
-  steps.reply.clear();
+  steps.reply.truncate(steps.shard_reply_start);
   steps.shard_replies = std::move(*elements);
   continue_steps();
 }
@@ -254,8 +289,9 @@ void TransactionRunner::end_shard_step() {
 void TransactionRunner::continue_steps() {
   timer_.begin();
   StepwiseExec& steps = *stepwise_exec_;
-  if (steps.next_command == 0) ReplyWriter(steps.reply, client_.version).array(steps.transaction.commands());
-  while (steps.next_command < steps.transaction.commands()) {
+  while (steps.is_shard_due || steps.next_command < steps.transaction.commands()) {
+    if (steps.is_shard_due && steps.next_command == steps.transaction.early_commands())
+      return begin_shard_step();
     const std::size_t index = steps.next_command++;
     if (!steps.transaction.is_for_session(index)) {
       steps.reply.append(steps.shard_replies[steps.next_shard_reply++]);

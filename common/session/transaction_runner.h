@@ -8,11 +8,13 @@
 //   EXEC ─▶ the shard executes its commands as one ─▶ the session answers the others ─▶ one reply, in order
 //             └ nil or an error: that is the reply to EXEC, and the session answers nothing
 //
+// Commands that have to precede those of the shard are answered first (Transaction::early_commands).
 // A transaction without keys needs no shard. The client's next command and its messages wait until the end.
 #pragma once
 
 #include <map>
 
+#include "common/reactor/scheduler.h"
 #include "common/session/command_timer.h"
 #include "common/session/reply_stream.h"
 #include "common/session/transaction.h"
@@ -27,9 +29,10 @@ class TransactionRunner final : private ReplyFilter {
   // A callback that passes a command to the backend.
   using Execute = std::function<void(const CommandRow& row, Args args)>;
 
-  TransactionRunner(ServerStats& stats, CommandTimer& timer, ClientState& client, ReplyStream& replies,
-                    SessionBackend& backend, Dispatch dispatch, Execute execute)
-      : stats_(stats),
+  TransactionRunner(Scheduler& scheduler, ServerStats& stats, CommandTimer& timer, ClientState& client,
+                    ReplyStream& replies, SessionBackend& backend, Dispatch dispatch, Execute execute)
+      : scheduler_(scheduler),
+        stats_(stats),
         timer_(timer),
         client_(client),
         replies_(replies),
@@ -48,7 +51,7 @@ class TransactionRunner final : private ReplyFilter {
   // Returns the first error that `check` reports for a queued command, or an empty string.
   std::string first_refusal(const std::function<std::string(const CommandRow&, Args, Database)>& check);
   // Returns true if `test` is true for any queued command.
-  bool has_queued(bool (*test)(const CommandRow&, Args));
+  bool has_queued(const std::function<bool(const CommandRow&, Args)>& test);
   // Called when a command was refused. EXEC will then execute nothing.
   void abort() { transaction_.abort(); }
   // Called when a WATCH was refused. The next EXEC will then execute nothing.
@@ -81,14 +84,17 @@ class TransactionRunner final : private ReplyFilter {
 
  private:
   // The state of an EXEC that contains commands about the connection or the process. The shard executes its
-  // commands first, and the session then executes the other commands one by one. Each of these is a step.
+  // commands together, and the session executes the other commands one by one. Each of these is a step.
   struct StepwiseExec {
     StepwiseExec(Transaction&& executed, ByteBuffer& out, Database selected)
         : transaction(std::move(executed)), reply(out), database(selected) {}
 
     Transaction transaction;
-    ByteBuffer& reply;  // The reply to EXEC so far.
-    Database database;  // The database that was selected before EXEC.
+    ByteBuffer& reply;                              // The reply to EXEC so far.
+    Database database;                              // The database that was selected before EXEC.
+    Stamp stamp;                                    // The client's stamp, which is for the shard's commands.
+    bool is_shard_due = transaction.needs_shard();  // True until the shard gets its commands.
+    std::size_t shard_reply_start = 0;              // Where the shard's reply begins in `reply`.
     std::string shard_reply;
     std::vector<std::string_view> shard_replies;  // The elements of shard_reply.
     std::string time_reply;                       // The first reply to TIME, which later ones repeat.
@@ -110,13 +116,17 @@ class TransactionRunner final : private ReplyFilter {
   bool reserve_reply(std::size_t bytes);
   // Called with the deferred reply to a command that execute_step() has started.
   void complete_step(std::string_view reply);
+  // Passes the shard's commands to the backend as soon as it takes them.
+  void begin_shard_step();
+  // Executes WAIT or WAITAOF without waiting, as Redis does in a transaction.
+  void count_copies(const CommandRow& row, Args args);
   // Splits the shard's reply into the replies of its commands, and continues with the session's commands.
   void end_shard_step();
   // Executes the session's commands of the EXEC until one of them defers its reply.
   void continue_steps();
-  // Sends the combined reply to EXEC.
   // Replaces the reply that TIME has just written by the first such reply of the transaction.
   void keep_time_still(std::size_t reply_start);
+  // Sends the combined reply to EXEC.
   void end_steps();
   // Stores the states of the keys from the shard's reply to WATCH, and returns the reply for the client.
   std::string_view end_watch(std::string_view reply);
@@ -126,6 +136,7 @@ class TransactionRunner final : private ReplyFilter {
   void on_deferred(Ticket ticket) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
 
+  Scheduler& scheduler_;
   ServerStats& stats_;
   CommandTimer& timer_;
   ClientState& client_;
@@ -135,6 +146,7 @@ class TransactionRunner final : private ReplyFilter {
   Execute execute_;
   Transaction transaction_;
   std::unique_ptr<StepwiseExec> stepwise_exec_;
+  std::unique_ptr<Timer> shard_step_timer_;    // Null until begin_shard_step() has had to wait.
   std::vector<std::string> keys_to_watch_;     // The keys of the WATCH in flight.
   std::vector<CommandId> commands_to_record_;  // The commands of the EXEC that is being dispatched.
   std::map<Ticket, std::vector<CommandId>> execs_in_flight_;  // The commands of each EXEC in flight.

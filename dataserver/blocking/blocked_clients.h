@@ -112,6 +112,7 @@ class BlockedClients final : public HeldRequests,
     bool reads_by_log = false;
     // True if the client's proxy has not been told yet that the command blocks.
     bool is_unannounced = false;
+    bool no_touch = false;  // See Call::no_touch.
     // True if the client has timed out or left. It gets nil, unless a pop in progress finds an element.
     bool is_cancelled = false;
     bool is_one_shot = false;  // True if the command checks its keys only once, and does not block.

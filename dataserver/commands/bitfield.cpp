@@ -62,12 +62,17 @@ void change_fields(CommandContext& context, const std::vector<Step>& steps, std:
   }
   const std::size_t old_size = place ? place.entry->text_size() : 0;
   const std::size_t size = std::max<std::size_t>(old_size, bytes_needed);
-  context.store.resize_string(key, place, size, {}, context.now);
-  context.reply.array(steps.size());
   bool is_changed = false;
-  for (const Step& step : steps)
-    is_changed = run_step(context, key, place, step, size > old_size) || is_changed;
-  if (is_changed) tell_key_event(context, "setbit", KeyEventClass::kString, context.args[1]);
+  {
+    const Store::Unwatched unwatched(context.store);
+    context.store.resize_string(key, place, size, {}, context.now);
+    context.reply.array(steps.size());
+    for (const Step& step : steps)
+      is_changed = run_step(context, key, place, step, size > old_size) || is_changed;
+  }
+  if (!is_changed) return;
+  context.store.count_for_watch(key);
+  tell_key_event(context, "setbit", KeyEventClass::kString, context.args[1]);
 }
 
 void bitfield(CommandContext& context, bool may_write) {

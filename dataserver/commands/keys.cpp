@@ -22,6 +22,12 @@ void count_keys(CommandContext& context, Use use) {
   context.reply.integer(count);
 }
 
+// It counts as a use even after CLIENT NO-TOUCH.
+void touch_keys(CommandContext& context) {
+  const Store::TouchScope scope(context.store, /*touches=*/true);
+  count_keys(context, Use::kRead);
+}
+
 enum class IfTaken : std::uint8_t { kReplace, kRefuse };
 
 void rename_key(CommandContext& context, IfTaken if_taken) {
@@ -105,7 +111,7 @@ constinit const HandlerTable kKeysHandlers = {
     {CommandId::kExists, with<count_keys, Use::kLook>},
     {CommandId::kRename, with<rename_key, IfTaken::kReplace>},
     {CommandId::kRenamenx, with<rename_key, IfTaken::kRefuse>},
-    {CommandId::kTouch, with<count_keys, Use::kRead>},
+    {CommandId::kTouch, touch_keys},
     {CommandId::kType, type},
     {CommandId::kUnlink, del},
 };

@@ -38,13 +38,15 @@ void move_item(CommandContext& context, CommandId id) {
     return context.reply.error(kTooLargeToReply);
   // A list that is moved around within itself never becomes empty meanwhile; one item stays where it is.
   const bool stays = source_key == target_key && pop->from_front == pop->to_front;
-  if (!stays) {
-    const std::string_view pushed[] = {item};
+  const std::string_view pushed[] = {item};
+  if (stays) {
+    context.store.count_for_watch(context.store.hash(source_key));
+  } else {
     target.push(list_end(pop->to_front), pushed);
-    tell_key_event(context, pop->to_front ? "lpush" : "rpush", KeyEventClass::kList, target_key);
-    tell_key_event(context, pop->from_front ? "lpop" : "rpop", KeyEventClass::kList, source_key);
-    List(context.store, source_key, context.now, Use::kWrite).drop(list_end(pop->from_front), 1);
   }
+  tell_key_event(context, pop->to_front ? "lpush" : "rpush", KeyEventClass::kList, target_key);
+  tell_key_event(context, pop->from_front ? "lpop" : "rpop", KeyEventClass::kList, source_key);
+  if (!stays) List(context.store, source_key, context.now, Use::kWrite).drop(list_end(pop->from_front), 1);
   context.reply.bulk(item);
 }
 

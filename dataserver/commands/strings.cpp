@@ -163,8 +163,11 @@ void getex(CommandContext& context) {
   if (*deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now)) {
     return context.store.erase(key, place);
   }
-  if (options->expire || place.entry->has_deadline())
+  if (options->expire || place.entry->has_deadline()) {
     tell_key_event(context, options->expire ? "expire" : "persist", KeyEventClass::kGeneric, key.bytes);
+  } else if (context.store.level() >= kLevelOfSameResults) {
+    return;
+  }
   context.store.set_deadline(key, place, *deadline);
 }
 

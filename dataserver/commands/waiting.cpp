@@ -39,9 +39,10 @@ void take_turn(CommandContext& context) {
   }
   for (const std::uint32_t at : keys) {
     if (!has_something(context, *row, own[at])) continue;
-    // The same of this key alone.
+    // Redis executes the whole command again, so an earlier key of another type is an error. Logs of lower
+    // levels execute it for this key alone.
     std::vector<std::string_view> one(own.begin(), own.end());
-    if (keys.size() > 1) {
+    if (keys.size() > 1 && context.store.level() < kLevelOfSameResults) {
       one.erase(one.begin() + at + 1, one.begin() + keys.back() + 1);
       one.erase(one.begin() + keys.front(), one.begin() + at);
       if (row->keys.numkeys_at > 0) one[static_cast<std::size_t>(row->keys.numkeys_at)] = "1";

@@ -51,6 +51,7 @@ struct HeldRequest {
   // True if the sender has not been told yet that the request waits. The request may be a retry for which an
   // element has already been popped. on_waiting() is called as soon as that has been ruled out.
   bool is_unannounced = false;
+  bool no_touch = false;  // See Call::no_touch.
 };
 
 class HeldRequests {

@@ -53,6 +53,7 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
   report_subscribers(kind);
   if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
     subscribers.matches_key_events = true;
+    subscribers.asks_for_key_events = name.text.contains("__key");
     on_key_subscribers(++key_event_name_count_ > 0);
   }
 }
@@ -128,9 +129,11 @@ std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Databas
 }
 
 std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text,
-                                  std::optional<Database> about) {
+                                  std::optional<Database> about, bool only_if_asked) {
+  if (!about && before_message) before_message();
   std::size_t count = 0;
   for_each_match(name, [&](const Subscribers& subscribers) {
+    if (only_if_asked && !subscribers.asks_for_key_events) return;
     for (const LinkSubscriptions& group : subscribers.links) {
       if (about && about == group.hidden) continue;
       count += group.requests.size();

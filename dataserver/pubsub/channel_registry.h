@@ -54,9 +54,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // change of leader or slots.
   bool has_no_receiver(const ChannelName& name) const;
   // Delivers a message, and returns the number of clients that receive it. For a keyspace notification,
-  // `about` is the database of its key.
+  // `about` is the database of its key. With `only_if_asked`, patterns without `__key` in them do not get it.
   std::size_t send(const ChannelName& name, std::string_view text,
-                   std::optional<Database> about = std::nullopt);
+                   std::optional<Database> about = std::nullopt, bool only_if_asked = false);
 
   // Sends MONITOR output or a broadcast of client tracking to its subscribers. Returns false if a link was
   // skipped because it is congested. If a link misses a tracking broadcast, its subscriptions to that prefix
@@ -84,6 +84,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // Called when the first subscription that may match a keyspace notification is added, or the last one is
   // removed. It may also be called in between. KeyspaceNotifications sets this hook.
   std::function<void(bool has_subscribers)> on_key_subscribers;
+  // Called before a message from PUBLISH is delivered, which must not overtake the events of earlier writes.
+  std::function<void()> before_message;
   // These two hooks report whether there are subscribers to tracking broadcasts and to MONITOR.
   std::function<void(bool has_subscribers)> on_prefix_subscribers;
   std::function<void(bool has_subscribers)> on_monitors;
@@ -102,6 +104,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
     std::unique_ptr<Glob> pattern;         // Null unless the name is a pattern.
     bool is_everywhere = false;            // True if the name is registered at every shard.
     bool matches_key_events = false;       // True if the name may match a keyspace notification channel.
+    bool asks_for_key_events = false;      // True if the name also has `__key` in it, unlike `*`.
   };
   // Identifies one subscription by its connection and its request id.
   using Request = std::pair<HeldRequestHandler*, std::uint64_t>;

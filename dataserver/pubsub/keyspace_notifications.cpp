@@ -47,10 +47,14 @@ KeyspaceNotifications::KeyspaceNotifications(Scheduler& scheduler, LocalShard& s
   channels.on_key_subscribers = [this](bool has_subscribers) {
     shard_.store().set_event_queue(has_subscribers ? this : nullptr);
   };
+  channels.before_message = [this] {
+    if (!events_.empty()) publish();
+  };
 }
 
 KeyspaceNotifications::~KeyspaceNotifications() {
   shard_.store().set_event_queue(nullptr);
+  channels_.before_message = nullptr;
 }
 
 void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
@@ -123,10 +127,10 @@ void KeyspaceNotifications::publish() {
     const Database home = shard_.store().tenants().home_of(key.database);
     if (by_key)
       channels_.send({ChannelKind::kChannel, home, fmt::format("__keyspace@{}__:{}", database, key.name)},
-                     event, key.database);
+                     event, key.database, is_default_);
     if (by_event)
       channels_.send({ChannelKind::kChannel, home, fmt::format("__keyevent@{}__:{}", database, event)},
-                     key.name, key.database);
+                     key.name, key.database, is_default_);
   }
 }
 

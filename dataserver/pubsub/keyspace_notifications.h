@@ -25,6 +25,9 @@ class KeyspaceNotifications final : private KeyEventQueue {
   // Returns the value of notify-keyspace-events, a subset of `AKEg$lshzxetdmn`.
   const std::string& classes() const { return classes_; }
   void set_classes(std::string classes) { classes_ = std::move(classes); }
+  // Redis sends no events by default, so a program that subscribes to `*` expects none. Such a pattern gets
+  // them only once the classes have been chosen with CONFIG SET.
+  void set_default(bool is_default) { is_default_ = is_default; }
 
  private:
   struct Event {
@@ -66,6 +69,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
   // publishes no `new` event.
   bool is_overwriting_ = false;
   std::string classes_ = "AKE";  // The value of notify-keyspace-events.
+  bool is_default_ = true;
 };
 
 }  // namespace ringhold

@@ -11,6 +11,7 @@
 #include "common/command/effects.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
+#include "common/command/wait_time.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/nested_command.h"
@@ -84,7 +85,7 @@ void ScriptCalls::call_on_trial(std::span<const std::string_view> args, ReplyWri
   const CommandLookup found = find_full_command(args, rewritten_);
   const std::size_t start = reply.out().size();
   if (!has_failed_trial_ && !hooks_.on_call && found.row != nullptr && may_call_on_trial(*found.row) &&
-      !check(*found.row, args)) {
+      !waits_for_copies(*found.row) && !check(*found.row, args)) {
     try {
       if (execute(found, args, reply) && !reply.out().view().substr(start).starts_with('-'))
         return tried_.push_back(found.row);
@@ -148,6 +149,10 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
     return refuse(why);
   }
   if (hooks_.on_call) hooks_.on_call(args, database_);
+  if (waits_for_copies(row)) {
+    answer_wait(row, args, reply);
+    return true;
+  }
   has_written_ = has_written_ || row.is_write();
   // Others may have selected theirs since the last call.
   context_.store.select(database_);
@@ -203,6 +208,21 @@ void ScriptCalls::select(std::string_view number, ReplyWriter& reply) {
   const std::int64_t own = context_.store.tenants().number_of(database_);
   is_at_home_ = *wanted == own;
   reply.ok();
+}
+
+// As in Redis, the script does not wait, and its own writes do not count.
+void ScriptCalls::answer_wait(const CommandRow& row, std::span<const std::string_view> args,
+                              ReplyWriter& reply) const {
+  const Result<WantedCopies> wanted = copies_wanted(row, args);
+  if (!wanted) return reply.error(wanted.error().message);
+  const std::optional<std::uint64_t> followers =
+      hooks_.count_followers ? hooks_.count_followers() : std::nullopt;
+  if (wanted->needs_log && !followers) return reply.error(kNoLogToWaitFor);
+  if (row.id == CommandId::kWaitaof) {
+    reply.array(2);
+    reply.integer(followers ? 1 : 0);
+  }
+  reply.integer(static_cast<std::int64_t>(followers.value_or(0)));
 }
 
 std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std::string_view> args) {

@@ -31,6 +31,8 @@ class ScriptCalls final : public lua::ScriptHost {
     std::function<void(std::span<const std::string_view> args, Database database)> on_call;
     // The script has executed FLUSHALL or FLUSHDB.
     std::function<void(const CommandRow& row, Database database)> on_flush;
+    // For WAIT: how many followers have the whole log; nullopt if the shard has no log.
+    std::function<std::optional<std::uint64_t>()> count_followers;
     // For statistics: how a call has ended; and its error, unless the script replies with that.
     std::function<void(const CommandRow& row, Outcome outcome)> on_outcome;
     std::function<void(std::string_view error)> on_caught_error;
@@ -69,6 +71,7 @@ class ScriptCalls final : public lua::ScriptHost {
   acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;
   UnixMs time_to_tell();
   void select(std::string_view number, ReplyWriter& reply);
+  void answer_wait(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
   // Why it may not be executed; empty: it may.
   std::string_view refused(const CommandRow& row, std::span<const std::string_view> args);
   void report_if_undeclared(const CommandRow& row, std::span<const std::string_view> args);

@@ -202,6 +202,16 @@ const FunctionIndex& ScriptEngine::index_of(const FunctionLibraries& libraries) 
   return index_;
 }
 
+bool ScriptEngine::is_read_only_script(std::string_view name) {
+  const Known* found = known_.find(to_lower(name));
+  return found != nullptr && !(*found)->may_write;
+}
+
+bool ScriptEngine::is_read_only_function(const FunctionLibraries& libraries, std::string_view name) {
+  const LibraryFunction* function = index_of(libraries).find(to_lower(name)).function;
+  return function != nullptr && std::ranges::contains(function->flags, "no-writes");
+}
+
 std::size_t ScriptEngine::count_functions(const FunctionLibraries& libraries) {
   constexpr std::size_t kCompiledMax = 32;  // a few milliseconds
   index_.update_some(libraries, kCompiledMax);

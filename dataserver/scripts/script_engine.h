@@ -69,6 +69,10 @@ class ScriptEngine final : public ScriptRunner {
   const FunctionIndex& index_of(const FunctionLibraries& libraries) override;
   std::optional<RunningFunction> running_function() const override;
 
+  // Whether a script or function of that name is known, and has the flag `no-writes`. At any time.
+  bool is_read_only_script(std::string_view name);
+  bool is_read_only_function(const FunctionLibraries& libraries, std::string_view name);
+
   // For INFO, which must not wait for Lua: when many libraries have come at once, it takes several calls to
   // count them all.
   std::size_t count_functions(const FunctionLibraries& libraries);

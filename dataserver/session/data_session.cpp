@@ -47,10 +47,10 @@ void DataSession::on_rights_lost() {
 
 namespace {
 
-// Returns true if the command changes the protocol, the role or the database of its connection.
+// Returns true if the command changes a setting with which its connection's commands are executed.
 bool changes_client(const CommandRow& row) {
   return row.id == CommandId::kHello || row.id == CommandId::kAuth || row.id == CommandId::kReset ||
-         row.id == CommandId::kSelect;
+         row.id == CommandId::kSelect || row.id == CommandId::kClientNoTouch;
 }
 
 }  // namespace
@@ -99,6 +99,12 @@ std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
   return row.has(kDenyOom) && !shard_.work().is_busy() && !shard_.memory().make_room(args, client().database)
              ? kOutOfMemory
              : std::string_view();
+}
+
+bool DataSession::is_read_only_script(const CommandRow& row, std::string_view name) {
+  ScriptEngine& scripts = shard_.scripts().of(client().tenant_id);
+  return row.id == CommandId::kEvalsha ? scripts.is_read_only_script(name)
+                                       : scripts.is_read_only_function(shard_.state().functions(), name);
 }
 
 void DataSession::execute(const CommandRow& row, Args args) {
@@ -276,7 +282,13 @@ void DataSession::execute_locally(Call& call) {
     return dispatcher_.submit(call, *this, replies().defer());
   }
   ReplyWriter writer = replies().write();
-  if (auto rest = dispatcher_.execute(call, writer, {this, replies().may_write_slowly(), fresh_time()})) {
+  // CLIENT PAUSE holds all writers of a standalone server, whose keys then stay as they are.
+  const bool keeps_expired_keys = environment().pause.holds_writes(fresh_time()) &&
+                                  call.row->is_read_only() && placement_.topology().current() == nullptr;
+  if (keeps_expired_keys) shard_.store().set_passive_expiry(false);
+  auto rest = dispatcher_.execute(call, writer, {this, replies().may_write_slowly(), fresh_time()});
+  if (keeps_expired_keys) shard_.store().set_passive_expiry(true);
+  if (rest != nullptr) {
     replies().write_slowly(std::move(rest));
     host_.on_slow_reply(*this);
   }

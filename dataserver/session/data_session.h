@@ -42,6 +42,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   void execute(const CommandRow& row, Args args) override;
   bool must_wait(const CommandRow& row) override;
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
+  bool is_read_only_script(const CommandRow& row, std::string_view name) override;
   bool is_sharded(Database database) const override {
     return placement_.is_sharded(database) &&
            (client().knows_cluster || !placement_.ownership().has_one_owner());
@@ -72,6 +73,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
             args,
             database,
             client().version,
+            client().no_touch,
             &client().stamp,
             client().id,
             {},

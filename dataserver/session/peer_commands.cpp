@@ -43,6 +43,7 @@ ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
           .args = args,
           .database = message.database,
           .resp = message.resp,
+          .no_touch = message.no_touch,
           .stamp = &stamp,
           .sender = peer_.link ^ message.client,
           .encoded = message.arguments,
@@ -151,7 +152,7 @@ bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& c
       begin_cross_shard_transaction(message, call);
       return true;
     }
-    call = {inner.row, inner.args, call.database, call.resp, call.stamp, call.sender};
+    call = {inner.row, inner.args, call.database, call.resp, call.no_touch, call.stamp, call.sender};
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
   if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
@@ -268,9 +269,10 @@ void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_
                                parts_.blocked.may_have_taken(*call.stamp);
   if (!is_announced && !announces_later)
     write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
-  holder->add({call.args, known.empty() ? message.arguments : known, call.resp, call.database, *call.stamp,
-               call.sender, shard_.log_time() - static_cast<UnixMs>(message.waited), announces_later},
-              *this, message.request);
+  holder->add(
+      {call.args, known.empty() ? message.arguments : known, call.resp, call.database, *call.stamp,
+       call.sender, shard_.log_time() - static_cast<UnixMs>(message.waited), announces_later, call.no_touch},
+      *this, message.request);
 }
 
 void PeerSession::on_waiting(std::uint64_t request) {

@@ -12,6 +12,10 @@ void report_script_calls(LocalShard& shard, ProcessState& process, const Clock& 
     ++(outcome == ScriptCalls::Outcome::kRejected ? counts.rejected_calls : counts.calls);
     if (outcome == ScriptCalls::Outcome::kFailed) ++counts.failed_calls;
   };
+  hooks.count_followers = [&shard]() -> std::optional<std::uint64_t> {
+    if (!shard.is_durable()) return std::nullopt;
+    return shard.leads() ? shard.copies_of(shard.log_end()) : 0;
+  };
   hooks.on_caught_error = [&process](std::string_view error) { process.stats.record_error(error); };
   hooks.has_other_shards = [&shard] {
     const TopologyPtr& topology = shard.placement().topology().current();

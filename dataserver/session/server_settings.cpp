@@ -34,6 +34,7 @@ ServerSettings::ServerSettings(const World& world, const DataServerOptions& opti
     : world_(world),
       shard_(shard),
       durable_(durable),
+      notifications_(notifications),
       is_limit_derived_(options.derive_max_memory != nullptr),
       own_flags_{options.max_memory, options.eviction},
       file_(world.disk, settings_path(options), [this] { refresh(); }),
@@ -79,6 +80,7 @@ void ServerSettings::refresh() {
             : log::warn("a setting of the cluster is not in force here: {}", applied.error().message);
   }
   apply_limit(find_setting(stored, kMaxMemorySetting));
+  notifications_.set_default(find_setting(stored, "notify-keyspace-events") == nullptr);
   answer_own_changes();
 }
 

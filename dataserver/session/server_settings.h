@@ -69,6 +69,7 @@ class ServerSettings {
   World world_;
   LocalShard& shard_;
   DurableShard* const durable_;
+  KeyspaceNotifications& notifications_;
   TopologyHolder& topology_ = shard_.placement().topology();
   ConfigTable parameters_;       // Its setters change the parts of the server.
   const bool is_limit_derived_;  // True if the server was started without --max-memory.

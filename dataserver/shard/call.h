@@ -27,6 +27,8 @@ struct Call {
   std::span<const std::string_view> args;
   Database database;
   RespVersion resp = RespVersion::k2;
+  // True if the command does not count as a use of its keys (CLIENT NO-TOUCH).
+  bool no_touch = false;
   const Stamp* stamp = &kUnstamped;
   // Identifies the client. Its reads follow its writes: see LocalShard::follows_write.
   std::uint64_t sender = 0;

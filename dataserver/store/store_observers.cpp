@@ -49,6 +49,13 @@ bool Store::try_without_change(const std::function<bool()>& work) {
   return false;
 }
 
+// While nobody watches, there is nothing to record, so a trial can succeed.
+void Store::count_for_watch(const HashedKey& key) {
+  if (level_ < kLevelOfSameResults || !is_observed(KeyObserver::kWrites)) return;
+  refuse_if_on_trial();
+  notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
+}
+
 void Store::refuse_change() {
   throw ChangeRefused();
 }

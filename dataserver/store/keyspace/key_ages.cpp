@@ -85,13 +85,19 @@ void Store::count_all_uses(bool counts) {
 
 void Store::count_uses_in(DatabaseSet databases) {
   counted_ = databases;
-  counts_any_uses_ = counts_all_uses_ || counted_.any();
+  has_rules_for_uses_ = counts_all_uses_ || counted_.any() || !touches_;
+}
+
+void Store::switch_touching() {
+  touches_ = !touches_;
+  count_uses_in(counted_);
 }
 
 // Increments the key's LFU counter with the same probability as Redis at its default lfu-log-factor: 100 uses
 // give a count of about 10, and a million uses give 255.
 Place Store::count_use(Place place, UnixMs now) {
   constexpr std::uint64_t kLogFactor = 10;
+  if (!touches_) return place;
   if (!counts_uses()) {
     place.entry->touch(now);
     return place;

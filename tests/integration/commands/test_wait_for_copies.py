@@ -135,3 +135,13 @@ def client_unblock_and_goodbye():
         assert replies == [0] * 50
         for client in clients:
             client.close()
+
+
+@case()
+def scripts_and_transactions_count_followers_without_waiting():
+    with ReplicatedCluster(2) as cluster, cluster.proxy.connect() as client:
+        assert client.command("SET", "k", 1) == "OK"
+        for command, reply in ((("WAIT", 5, 0), 1), (("WAITAOF", 1, 5, 0), [1, 1])):
+            assert client.command("WAIT", 1, 0) == 1
+            assert client.command("EVAL_RO", "return redis.call(unpack(ARGV))", 0, *command) == reply
+            assert [client.command(*one) for one in (["MULTI"], ["GET", "k"], command, ["EXEC"])][-1] == [b"1", reply]

@@ -93,6 +93,7 @@ def messages_events_and_feeds_stay_within_a_tenant(door):
         node = door(cluster)
         for name in ("shop", "far", "near"):
             add_tenant(node, name, "databases=0,3")
+        assert stack.enter_context(node.connect("admin")).command("CONFIG", "SET", "notify-keyspace-events", "AKE") == "OK"
         listener, monitor, cache = (stack.enter_context(logged_in(node, "shop")) for _ in range(3))
         assert listener.command("PSUBSCRIBE", "*")[2] == 1 and monitor.command("MONITOR") == "OK"
         assert pipelined(cache, [["HELLO", 3], ["CLIENT", "TRACKING", "ON", "BCAST"]])[1] == "OK"

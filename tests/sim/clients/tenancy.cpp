@@ -56,7 +56,8 @@ class Resident final : public Talker {
         if (selected.front().is_error()) return give_up();
         // Until it has heard enough, a listener asks nothing.
         if (!rng().one_in(4)) return rest();
-        ask({rng().one_in(2) ? Command{"PSUBSCRIBE", "*"} : Command{"SUBSCRIBE", "news"}},
+        ask({rng().one_in(2) ? Command{"PSUBSCRIBE", number_ % 3 == 0 ? "__key*" : "*"}
+                             : Command{"SUBSCRIBE", "news"}},
             [this](const Replies& /*replies*/) {
               is_listening_ = true;
               rest(1000, 300'000);

@@ -57,10 +57,12 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
   record(call, reply, connection.name);
   if (call.row->id == CommandId::kWatch && !reply.is_error()) {
     for (const NamedKey& key : named_keys(call)) {
-      if (is_certain(key)) connection.watched.try_emplace(key, store_.content_of(key, now_()));
+      if (is_certain(key))
+        connection.watched.try_emplace(key, store_.content_of(key, now_()), unwatched_writes_[key]);
     }
   }
   if (call.is_transaction() && !reply.is_error() && !reply.is_null()) check_watched(call, connection);
+  count_unwatched_writes(call);
   // Exempt by docs/databases.md: "It may also do so once without a change"
   if (call.is_transaction() && reply.is_null() && !connection.has_sent_watch)
     complain_of(call, "its reply is nil, without a WATCH");
@@ -93,9 +95,24 @@ std::size_t Oracle::measure_lost_reply(const Call& call) {
   return bytes;
 }
 
+// Exempt by docs/databases.md: "does not notice changes of a stream's consumer groups"
+// Exempt by docs/databases.md: "a BITFIELD that creates or lengthens its key but writes no field"
+void Oracle::count_unwatched_writes(const Call& call) {
+  for (const Call& inner : call.inner) count_unwatched_writes(inner);
+  const CommandRow& row = *call.row;
+  const bool only_changes_entries =
+      row.id == CommandId::kXtrim || row.id == CommandId::kXdel ||
+      (row.id == CommandId::kXadd && !call.has_word("IDMP") && !call.has_word("IDMPAUTO"));
+  if ((row.group == CommandGroup::kStream && row.is_write() && !only_changes_entries) ||
+      (row.id == CommandId::kBitfield && call.has_word("FAIL"))) {
+    for (const NamedKey& key : named_keys(call)) ++unwatched_writes_[key];
+  }
+}
+
 void Oracle::check_watched(const Call& call, const Connection& connection) {
   for (const auto& [key, before] : connection.watched) {
-    if (is_certain(key) && store_.content_of(key, now_()) != before)
+    if (is_certain(key) && unwatched_writes_[key] == before.unwatched_writes &&
+        store_.content_of(key, now_()) != before.content)
       complain_of(call, "it was executed though a watched key had changed" + history_of(key));
   }
 }

@@ -27,7 +27,11 @@ class Oracle {
   struct Connection {
     std::string name;
     RespVersion resp = RespVersion::k2;
-    std::map<NamedKey, KeyContent> watched;  // as they were at WATCH
+    struct Watched {
+      KeyContent content;
+      std::uint64_t unwatched_writes = 0;
+    };
+    std::map<NamedKey, Watched> watched;  // as they were at WATCH
     bool has_sent_watch = false;
   };
 
@@ -83,6 +87,7 @@ class Oracle {
   void take_library(const Call& call, const ReplyValue& reply);
   void take_command(const Call& call, const ReplyValue& reply, const Context& context);
   void take_flush(const Call& call, const ReplyValue& reply);
+  void count_unwatched_writes(const Call& call);
   void check_watched(const Call& call, const Connection& connection);
   ReplyValue expected_reply(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
   ReplyValue pop_members(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
@@ -107,6 +112,7 @@ class Oracle {
   std::map<std::string, std::int64_t> libraries_;  // their versions
   std::map<NamedKey, Uncertainty> uncertain_;      // libraries too, in a database of their own
   std::set<Database> flushed_in_doubt_;
+  std::map<NamedKey, std::uint64_t> unwatched_writes_;   // that may have changed a key unseen by WATCH
   std::map<NamedKey, std::deque<std::string>> history_;  // the last calls, for messages
   Stats stats_;
 };

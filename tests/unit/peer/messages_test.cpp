@@ -88,6 +88,19 @@ TEST_CASE("messages: a command says whether it is a first attempt") {
   }
 }
 
+TEST_CASE("messages: a command says whether it counts as a use of its keys") {
+  const ByteBuffer arguments;
+  for (const bool no_touch : {false, true}) {
+    CommandMessage message = sample_command(arguments);
+    message.no_touch = no_touch;
+    ByteBuffer out;
+    write_message(out, message);
+    CommandMessage read;
+    REQUIRE(read_message(body_of(out, PeerMessage::kCommand), read));
+    CHECK((read.no_touch == no_touch && read.role == Role::kAdmin));
+  }
+}
+
 TEST_CASE("messages: who has waited says for how long, and how it ends") {
   ByteBuffer arguments;
   const std::vector<std::string_view> args = {"BLPOP", "queue", "0"};

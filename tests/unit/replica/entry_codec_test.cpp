@@ -36,6 +36,24 @@ TEST_CASE("entries: a stamp that follows the one before is left out") {
   }
 }
 
+TEST_CASE("entries: a command that does not count as a use of its keys has 2 less in its first byte") {
+  using namespace std::string_literals;
+  const BatchCommand commands[] = {{.resp = RespVersion::k2, .stamp = {}, .arguments = "x", .no_touch = true},
+                                   {.resp = RespVersion::k3, .stamp = {}, .arguments = "x", .no_touch = true},
+                                   {.resp = RespVersion::k3, .stamp = {}, .arguments = "x"}};
+  BatchWriter writer;
+  writer.begin({});
+  for (const BatchCommand& command : commands) writer.add(command);
+  const std::string golden = "\1" + std::string(19, '\0') + "\0\1x\1\1x\3\1x"s;
+  CHECK(writer.take() == golden);
+  BatchReader reader(golden);
+  for (const BatchCommand& written : commands) {
+    BatchCommand command;
+    REQUIRE(reader.next(command));
+    CHECK((command.resp == written.resp && command.no_touch == written.no_touch));
+  }
+}
+
 TEST_CASE("entry codec: a batch survives a round trip") {
   const std::string payload = sample_batch();
   BatchReader reader(payload);

@@ -84,7 +84,7 @@ TEST_CASE("CLIENT INFO is a line of CLIENT LIST") {
   const std::string total = std::to_string(sizeof(ClientState) + 30);
   const std::string line =
       "id=7 addr=10.0.0.1:5000 laddr=10.0.0.2:9443 fd=-1 name=me age=42 idle=2 flags=N db=0 sub=0 psub=0 "
-      "ssub=0 multi=-1 "
+      "ssub=0 multi=-1 watch=0 "
       "qbuf=10 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=20 oll=0 omem=0 tot-mem=" +
       total + " events=r cmd=client|info user=default redir=-1 resp=2 lib-name=lib lib-ver=1.0";
   CHECK(client_info_line(connection.client, connection.now) == line);

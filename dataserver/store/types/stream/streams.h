@@ -29,11 +29,13 @@ class Stream {
 
   // Precondition: !exists()
   void create();
-  // Gives `change(CountedHeap&, StreamValue&)` the value. Precondition: exists()
+  // Gives `change(CountedHeap&, StreamValue&)` the value. As in Redis, only a change of the entries counts for
+  // WATCH, and none of the groups. Precondition: exists()
   template <typename Change>
   auto edit(Change&& change) {
     auto& value = static_cast<StreamValue&>(*place_.entry->collection());
-    const LevelReport report{store_, value};
+    const ChangeReport report{store_, key_, value, value.size()};
+    const Store::Unwatched unwatched(store_);
     std::optional<StreamRecorder> recorder;
     return store_.edit(
         key_, [&](ValueEdits& edits) { recorder.emplace(value, edits); },
@@ -50,11 +52,17 @@ class Stream {
   void tell_waiting() { store_.notify_ready(key_); }
 
  private:
-  // Tells the store, at the end of a change, what the stream has come to need.
-  struct LevelReport {
+  // Tells the store, at the end of a change, what the stream has come to need, and whether entries have come
+  // or gone.
+  struct ChangeReport {
     Store& store;
+    const HashedKey& key;
     const StreamValue& value;
-    ~LevelReport() { store.raise_values_level(value.level()); }
+    std::size_t entries_before;
+    ~ChangeReport() {
+      store.raise_values_level(value.level());
+      if (value.size() != entries_before) store.count_for_watch(key);
+    }
   };
 
   Store& store_;

@@ -191,14 +191,15 @@ BitResult set_bit(Store& store, std::string_view key, std::uint64_t offset, bool
   if (place && place.entry->type() != ValueType::kString) return {strings::Status::kWrongType};
   const std::size_t index = offset / 8;
   const std::size_t old_size = place ? place.entry->text_size() : 0;
-  if (index < old_size && place.entry->payload() != Payload::kInt) {
-    IntText unused;
-    // No change for those who watch the key; but its encoding is that of a string that was edited, as in
-    // Redis.
-    if (bit_at(place.entry->text(unused), offset) == bit) {
+  // No change for those who watch the key; but its encoding is that of a string that was edited, as in Redis.
+  if (IntText unused; index < old_size && bit_at(place.entry->text(unused), offset) == bit) {
+    if (place.entry->payload() == Payload::kInt) {
+      const Store::Unwatched unwatched(store);
+      store.resize_string(hashed, place, old_size, {index, 1}, now);
+    } else {
       place.entry->mark_grown();
-      return {strings::Status::kOk, bit};
     }
+    return {strings::Status::kOk, bit};
   }
   char* at = store.resize_string(hashed, place, std::max(old_size, index + 1), {index, 1}, now);
   const bool before = bit_at({at, 1}, offset & 7U);
