@@ -61,6 +61,6 @@ def is_error(raw):
 
 
 def printable(raw, most=2000):
-    """As common/base/text.h's printable()."""
+    """Printable ASCII, with the other bytes and the backslash in hexadecimal."""
     text = "".join(chr(b) if 0x20 <= b < 0x7F and b != 0x5C else f"\\x{b:02x}" for b in raw[:most])
     return text if len(raw) <= most else f"{text}... ({len(raw)} bytes)"
