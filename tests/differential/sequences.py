@@ -79,15 +79,9 @@ def transaction(rng, keys, draw):
     if rng.random() < 0.5:
         lines.append([b"WATCH", *rng.choices(keys, k=rng.randrange(1, 4))])
         lines += [args for args in (draw() for _ in range(rng.randrange(3))) if is_comparable(args)]
-    # Exempt by docs/redis-compatibility.md: "A proxy remembers the scripts in a transaction before they run"
-    texts = (b"EVAL", b"EVAL_RO")
-    left_out = texts if lines else ()
     lines.append([b"MULTI"])
     for _ in range(rng.randrange(6)):
         args = draw()
-        if args[0].upper() in left_out:
-            continue
-        left_out = texts if args[0].upper().startswith(b"EVALSHA") else left_out
         if is_comparable(args) and not args[0].startswith(b"@") and args[0].upper() not in _NOT_IN_TRANSACTIONS:
             lines.append(args)
     # They do not wait here.
