@@ -216,7 +216,7 @@ def clients_that_are_shown_as_blocked_are_in_line(place):
             while b"blocked_clients:1" not in admin.command("INFO", "clients"):
                 pass
             admin.command("DEL", "s")
-            assert str(waiting.reply()).startswith("UNBLOCKED"), "it has come too late"
+            assert str(waiting.reply()).startswith("NOGROUP"), "it has come too late"
             admin.command("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM")
 
 

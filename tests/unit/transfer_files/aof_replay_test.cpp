@@ -83,17 +83,17 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: RESTORE") {
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: XCLAIM creates its consumer, though it claims nothing") {
-  CHECK(replay("XGROUP CREATE s g 0 MKSTREAM; XCLAIM s g c 0 1 FORCE JUSTID") == "0:s=h0,g0,c0");
+  CHECK(replay("XGROUP CREATE s g 0 MKSTREAM; XCLAIM s g c 0 1 FORCE JUSTID") == "0:s=h0,g0,c0,a0");
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: Redis 8's deletions from streams, and its BITOP") {
   // Entries 1 to 3; the group has read two, and acknowledged the second.
   const std::string stream =
       "XADD s 1 f v; XADD s 2 f v; XADD s 3 f v; XGROUP CREATE s g 2; XCLAIM s g c 0 1 FORCE JUSTID;";
-  CHECK(replay(stream + "XACKDEL s g IDS 2 1 2") == "0:s=h3,e2,e3,g2,c0");
-  CHECK(replay(stream + "XDELEX s ACKED IDS 3 1 2 3") == "0:s=h3,e1,e3,g2,c0,p1");
-  CHECK(replay(stream + "XTRIM s MAXLEN = 0 ACKED") == "0:s=h3,e1,e3,g2,c0,p1");
-  CHECK(replay(stream + "XADD s DELREF MINID = 3 LIMIT 9 4 f v") == "0:s=h4,e3,e4,g2,c0");
+  CHECK(replay(stream + "XACKDEL s g IDS 2 1 2") == "0:s=h3,e2,e3,g2,c0,a0");
+  CHECK(replay(stream + "XDELEX s ACKED IDS 3 1 2 3") == "0:s=h3,e1,e3,g2,c0,a0,p1");
+  CHECK(replay(stream + "XTRIM s MAXLEN = 0 ACKED") == "0:s=h3,e1,e3,g2,c0,a0,p1");
+  CHECK(replay(stream + "XADD s DELREF MINID = 3 LIMIT 9 4 f v") == "0:s=h4,e3,e4,g2,c0,a0");
   CHECK(replay("SET a g; SET b #; SET c 0; BITOP DIFF a a b c; BITOP ONE b a c; DEL c") == "0:a=D 0:b=t");
 }
 

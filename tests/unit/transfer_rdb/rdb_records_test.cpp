@@ -119,14 +119,14 @@ TEST_CASE("rdb records: keys, incompatible keys, libraries and warnings of a fil
         WholeValue{20, ValueType::kZset, kNoDeadline, 0, {"a", std::string(score_item(7).view())}});
   CHECK(all.values["h23"].items == Items{encode_field_item({"a", 9}), "b"});
   CHECK(all.values["h25"].items == Items{"a", "b"});
-  CHECK(all.values["s27"].items.size() == 9);
+  CHECK(all.values["s27"].items.size() == 10);
   CHECK(all.incompatible_keys ==
         std::map<std::string, IncompatibilityKind>{{"array", IncompatibilityKind::kModule},
 
                                                    {"module", IncompatibilityKind::kModule}});
   for (const char* absent : {"empty", "module"}) CHECK(!all.values.contains(absent));
   CHECK(all.libraries.size() == 2);
-  CHECK(all.warnings.size() == 3);  // two of modules, and one of streams, each of them once
+  CHECK(all.warnings.size() == 2);  // both of modules, each of them once
 }
 
 TEST_CASE("rdb records: a deadline before 1970 is over, not absent") {
@@ -208,7 +208,7 @@ TEST_CASE("rdb export: for Valkey, a stream loses its producers, and a released 
   REQUIRE(read_at_once(file.bytes, copy).ok());
   std::string kinds;
   for (const std::string& item : copy.values["s"].items) kinds += item.front();
-  CHECK(kinds == "heegccpp");
+  CHECK(kinds == "heegcacapp");
 }
 
 TEST_CASE("rdb export: the parts of large values may be interleaved") {
