@@ -28,6 +28,8 @@ KeyContent content_of_entry(const Entry& entry, UnixMs now) {
   visit_items(
       entry,
       [&](std::string_view item) {
+        // Times are not compared, and a Redis 7.0 has no active times at all.
+        if (entry.type() == ValueType::kStream && item.starts_with('a')) return;
         const std::string timeless = entry.type() == ValueType::kStream ? without_times(item) : std::string();
         if (!timeless.empty()) item = timeless;
         if (entry.has_field_deadlines() && count % 2 == 0) {

@@ -179,7 +179,6 @@ class ZsetModel {
     CHECK(view.rank(n).has_value() == found.has_value());
     if (found) {
       CHECK(*found == expected->second);
-      CHECK(!(*found == 0 && std::signbit(*found)));
       const Order order = order_of(scores);
       const auto rank = std::distance(order.begin(), order.find({expected->second, n}));
       CHECK(*view.rank(n) == static_cast<std::size_t>(rank));
@@ -380,6 +379,19 @@ TEST_CASE("sorted sets: ranges by name among different scores, upwards and downw
   CHECK(ranks("[a2", "[b", Direction::kBackward) == Ranks{2, 2});
   CHECK(ranks("[a2", "[c", Direction::kBackward) == Ranks{2, 2});
   CHECK(ranks("[a2", "[c", Direction::kBackward, 1) == Ranks{2, 1});
+}
+
+TEST_CASE("sorted sets: a zero keeps its sign in a large set and in a copy") {
+  Store store({});
+  Zset zset(store, "z", kNow);
+  const auto keeps_sign = [&zset](const std::string& member, std::size_t members_named) {
+    zset.add(member, -0.0, {.members_named = members_named});
+    return std::signbit(zset.view().score(member).value());
+  };
+  CHECK(keeps_sign("copied", 0));
+  for (int i = 1; i < 128; ++i) CHECK_FALSE(keeps_sign(std::to_string(i), 1));
+  CHECK(keeps_sign("one more", 1));
+  CHECK(std::signbit(zset.view().score("copied").value()));
 }
 
 }  // namespace
