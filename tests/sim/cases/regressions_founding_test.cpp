@@ -273,12 +273,10 @@ TEST_CASE("regression: a command on several slots that came before the topology 
   CHECK(w.ask(*clients.front(), {"SMEMBERS", "to"}) == "*1\r\n$6\r\nmember\r\n");
 }
 
-TEST_CASE(
-    "regression: a command on all keys that was queued before the topology does not run on one of two "
-    "shards") {
+TEST_CASE("regression: a command on all keys that was queued before a second shard came does not run") {
   ByHand w(2, 1);
-  w.bootstrap(0);
-  RespClient& client = w.connect(w.server(0).address);
+  const std::vector<ShardSpec> both = w.listed;
+  w.begin_without_second();
   std::string command;
   SUBCASE("a write") {
     command = "FLUSHDB";
@@ -286,14 +284,14 @@ TEST_CASE(
   SUBCASE("a read") {
     command = "DBSIZE";
   }
-  REQUIRE(w.ask_all(client, {{"SET", "x", "1"}, {"MULTI"}, {"INCR", "x"}, {command}}) == "+QUEUED\r\n");
-  w.start(1, {});
-  w.start_proxy();
-  REQUIRE(w.sim.run_until(
-      [&] { return w.cluster.disagreement(w.listed).empty() && !w.topology()->has_one_owner(); },
-      seconds(10)));
-  CHECK(w.ask(client, {"EXEC"}).starts_with("-EXECABORT "));
-  CHECK(w.ask(client, {"GET", "x"}) == "$1\r\n1\r\n");
+  RespClient& direct = w.connect(w.server(0).address);
+  RespClient& proxied = w.connect();
+  REQUIRE(w.ask_all(direct, {{"SET", "x", "1"}, {"MULTI"}, {"INCR", "x"}, {command}}) == "+QUEUED\r\n");
+  REQUIRE(w.ask_all(proxied, {{"MULTI"}, {"INCR", "x"}, {"INCR", "y"}, {command}}) == "+QUEUED\r\n");
+  w.list(both);
+  REQUIRE_FALSE(w.topology()->has_one_owner());
+  for (RespClient* client : {&direct, &proxied}) CHECK(w.ask(*client, {"EXEC"}).starts_with("-EXECABORT "));
+  CHECK(w.ask(direct, {"GET", "x"}) == "$1\r\n1\r\n");
 }
 
 }  // namespace
