@@ -47,9 +47,9 @@ def undisturbed(cluster, prefix="count"):
 
 @case(timeout=180, alone=True)
 def the_largest_value_passes_slow_disks():
-    """Writing it takes longer than two deadlines."""
+    """Writing it takes longer than --deadline."""
     value = large_value()
-    slow = preload.environment("throttled_disk.c") | {"RINGHOLD_TEST_DISK_BYTES": str(VALUE_BYTES // 5)}
+    slow = preload.environment("throttled_disk.c") | {"RINGHOLD_TEST_DISK_BYTES": str(VALUE_BYTES // 3)}
     with ReplicatedCluster(env=dict.fromkeys(("a1", "a2", "a3"), slow)) as cluster:
         with undisturbed(cluster) as client:
             assert client.command("RPUSH", "list", value) == 1
