@@ -293,6 +293,10 @@ ReplyValue Oracle::claim_entries(const Call& call, const ReplyValue& reply,
   if (!read) return store_.execute(call.words, call.group.database, setting);
   const std::string group(read->group.value_or(""));
   const std::string consumer(read->consumer);
+  // The consumer is also created in the streams that have delivered nothing.
+  for (const std::string_view key : read->keys)
+    store_.execute({"xgroup", "createconsumer", std::string(key), group, consumer}, call.group.database,
+                   setting);
   const bool is_map = reply.elements.front().elements.empty();
   for (std::size_t i = 0; i < reply.elements.size(); i += is_map ? 2 : 1) {
     const ReplyValue* pair = is_map ? &reply.elements[i] : reply.elements[i].elements.data();
