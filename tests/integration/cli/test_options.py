@@ -82,7 +82,7 @@ def options_of_servers():
         "--keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east":
             "--keep-flushed --archive-log-max --election-timeout --reads --leader-zones",
         "--data-dir d --keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east": "",
-        "--data-dir d --value-bytes-max 17mb": "--value-bytes-max",
+        "--data-dir d --value-bytes-max 129mb": "--value-bytes-max",
         "--data-dir d --backup '' --zone '' --join ''": "--backup --zone --join",
         f"--config {config('keep-flushed = 1d')}": "--keep-flushed",
         f"--check-backup b --max-memory 1gb --config {config('name = a')}": "--ca --max-memory",

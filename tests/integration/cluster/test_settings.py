@@ -145,9 +145,9 @@ def they_take_effect_in_order_and_all_or_none(pick):
         # A change of settings is no reason to abort a transaction.
         assert admin.command("WATCH", "a") == "OK"
         configure(cluster.proxy, "lua-time-limit 4000")
-        for line in ("MULTI", "INCR a", "CONFIG SET notify-keyspace-events Kg", "INCR a"):
+        for line in ("MULTI", "INCR a", "INCR a", "CONFIG SET notify-keyspace-events Kg"):
             admin.command(*line.split())
-        assert admin.command("EXEC") == [4, "OK", 5] and shown(pick(cluster), "notify-keyspace-events") == ["gK"]
+        assert admin.command("EXEC") == [4, 5, "OK"] and shown(pick(cluster), "notify-keyspace-events") == ["gK"]
 
 
 @case()
