@@ -73,6 +73,11 @@ Result<std::vector<ShardSpec>> changed(std::vector<ShardSpec> specs, const Clust
   if (change.command == CommandId::kClusterRemove) {
     if (specs.size() == 1)
       return Error{fmt::format("'{}' is the last shard and cannot be removed", change.shard)};
+    // Otherwise database 0 would be spread, although nobody has asked for that.
+    if (specs.size() > 2 && std::ranges::contains(shard->databases, 0))
+      return Error{fmt::format(
+          R"(shard '{}' has "databases": [0]; first move that to another shard in servers.json, or delete it to spread database 0)",
+          change.shard)};
     specs.erase(shard);
     return specs;
   }

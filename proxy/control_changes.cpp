@@ -108,10 +108,11 @@ Result<std::string> Control::plan(const std::string& text) {
     const auto server = servers_.find(address);
     return server != servers_.end() && server->second.pong && server->second.pong->has_undeclared_keys;
   };
-  const bool spreads =
-      std::ranges::count_if(forecast.shards, [](const ShardForecast& one) { return one.slots > 0; }) > 1;
-  if (const Shard& owner = running.owner(Slot{});
-      spreads && running.has_one_owner() && std::ranges::any_of(owner.replicas, has_undeclared_keys))
+  const Shard& owner = running.owner(Slot{});
+  const bool keeps_slots = std::ranges::any_of(forecast.shards, [&owner](const ShardForecast& one) {
+    return one.name == owner.name && one.slots == kSlotCount;
+  });
+  if (running.has_one_owner() && !keeps_slots && std::ranges::any_of(owner.replicas, has_undeclared_keys))
     forecast.shard_with_undeclared_keys = owner.name;
   return move_plan_json(forecast);
 }

@@ -51,7 +51,8 @@ bool Router::is_unsharded(Database database) const {
   if (database.is_whole()) return true;
   if (!route_.has_one_owner) return false;
   const ShardUpstream* owner = upstream_of(Slot{});
-  return is_alone() || (owner != nullptr && owner->level() >= kLevelOfOneShard);
+  return is_alone() || (owner != nullptr && owner->level() >= kLevelOfOneShard) ||
+         (options_.has_all_keys && options_.has_all_keys());
 }
 
 void Router::connect_to_all() {

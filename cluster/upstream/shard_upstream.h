@@ -75,6 +75,9 @@ struct RouterOptions {
   std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
   std::size_t tracking_tables = 2;          // of the whole process; a data server has one more, for its shard
   LaggingShards* lagging_shards = nullptr;  // outlives the router; null: the process has only this loop
+  // Returns true if this process's own shard accepts commands on any keys of database 0. A data server knows that
+  // before it has a link. Empty in a proxy.
+  std::function<bool()> has_all_keys = {};
 };
 
 // The owner of the requests, which a ShardUpstream tells what happens to them. Unless a method says

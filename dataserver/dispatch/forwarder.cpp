@@ -7,10 +7,13 @@ namespace ringhold {
 Forwarder::Forwarder(const World& world, const DataServerOptions& options, LocalShard& shard)
     : options_(options),
       shard_(shard),
-      router_(
-          world,
-          {.conns = 1, .deadline = options.deadline, .caller = std::string(kDataServerCaller), .lazy = true},
-          shard.placement().topology()),
+      router_(world,
+              {.conns = 1,
+               .deadline = options.deadline,
+               .caller = std::string(kDataServerCaller),
+               .lazy = true,
+               .has_all_keys = [&shard] { return shard.accepts_all_keys(); }},
+              shard.placement().topology()),
       leaders_(world, router_) {}
 
 const Shard* Forwarder::own_shard() const {

@@ -78,6 +78,9 @@ class Redis70(Version):
     }
 
     def has_alike(self, args):
+        # XREAD could not ask for the last entry.
+        if args[0].upper() == b"XREAD" and b"+" in args:
+            return False
         where, form = self._CHECKED.get(args[0].upper(), (slice(0), b""))
         return not args[where] or re.fullmatch(form.replace(b"N", rb"(0|-?[1-9]\d{0,17})"), b" ".join(args[where]).lower()) is not None
 

@@ -35,6 +35,27 @@ def commands_use_any_keys(make):
                 expect_any_keys(connection)
 
 
+@case(timeout=60, variants=KINDS)
+def the_first_wait_at_a_data_server_is_served_right_behind_the_push(make):
+    with make() as cluster:
+        server = next(iter(cluster.servers.values()))
+        with server.connect() as waiter, server.redis() as producer:
+            waiter.send_command("BLPOP", "a", "b", 0)
+            eventually(lambda: producer.info("clients")["blocked_clients"] == 1, "the client waits")
+            assert producer.pipeline(transaction=False).rpush("b", "job").lpop("b").execute() == [1, None]
+            assert waiter.reply() == [b"b", b"job"]
+
+
+@case(timeout=60)
+def removing_its_shard_does_not_spread_it():
+    with Cluster(3) as cluster, cluster.proxy.connect("admin") as admin:
+        first, *others = cluster.entries(*cluster.servers)
+        cluster.write([first | {"databases": [0]}, *others])
+        cluster.wait_slots({"a": 16384, "b": 0, "c": 0}, 30)
+        assert "first move that to another shard" in str(admin.command("CLUSTER", "REMOVE", "a"))
+        assert cluster.slots() == {"a": 16384, "b": 0, "c": 0}
+
+
 @case(timeout=90, variants=KINDS)
 def large_keys_are_not_copied(make):
     """A transaction across shards copies at most 64 MB."""
@@ -77,7 +98,8 @@ def the_plan_warns_of_undeclared_keys(make):
         expect_any_keys(connection)
         eventually(lambda: warnings(both), "the plan warns")
         assert """add "databases": [0] to shard 'a'""" in warnings(both)[0]
-        assert warnings(entries_with_database_0(cluster)) == []
+        assert warnings(entries_with_database_0(cluster)) != []
+        assert warnings([both[0] | {"databases": [0]}, both[1]]) == []
 
 
 @case(timeout=60, variants=KINDS)

@@ -14,6 +14,19 @@ struct RunWorld : RouterWorld {
     pass(seconds(1));
   }
 
+  // Gives one slot to a second shard, so that a client's order holds only within each slot.
+  void spread_slots() {
+    on_router([this] {
+      auto spread = std::make_shared<Topology>(*first_topology);
+      ++spread->version.epoch.value;
+      spread->shards.push_back({std::string("b"), {}, 1, {Address{"10.0.1.2", 9501}}});
+      spread->slots.back() = 1;
+      topology.offer(TopologyPtr(spread));
+      router->on_topology_changed();
+    });
+    pass(milliseconds(10));
+  }
+
   // In one turn. Tags count from 0.
   void send(const std::vector<std::vector<std::string_view>>& commands) {
     on_router([&] {
@@ -40,6 +53,7 @@ struct RunWorld : RouterWorld {
     return all;
   }
 
+  TopologyPtr first_topology = topology.current();  // connections refer to it
   std::unique_ptr<ClientPipeline> client = new_client();
   std::uint64_t tags = 0;
 };

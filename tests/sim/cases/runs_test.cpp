@@ -27,6 +27,7 @@ TEST_CASE("runs: a run ends at its limits") {
 
 TEST_CASE("runs: after a lost link, the unanswered writes keep their order and their stamps") {
   RunWorld w(/*is_durable=*/true);
+  w.spread_slots();
   w.send({{"INCR", "a"}, {"INCR", "b"}, {"GET", "c"}, {"INCR", "d"}});
   CHECK(w.shard().command_frames == 1);
   const std::vector<ScriptedPeer::Command> first = w.shard().commands;
@@ -44,6 +45,7 @@ TEST_CASE("runs: after a lost link, the unanswered writes keep their order and t
 
 TEST_CASE("runs: a durable write joins no run without a stamp, and waits for a read of its slot in one") {
   RunWorld w(/*is_durable=*/true);
+  w.spread_slots();
   w.send({{"GET", "a"}, {"INCR", "b"}, {"GET", "c"}, {"INCR", "c"}, {"INCR", "d"}});
   REQUIRE(w.received() == "abc");
   CHECK(w.shard().commands[1].session != 0);

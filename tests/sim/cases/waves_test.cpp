@@ -28,6 +28,7 @@ std::string places_in_chain(RunWorld& w) {
 // The first read is answered, and the rest is in flight: INCR a, then a chain.
 struct ChainInFlight : RunWorld {
   ChainInFlight() : RunWorld(/*is_durable=*/true) {
+    spread_slots();
     send({{"GET", "a"},
           {"INCR", "a"},
           {"GET", "b"},
@@ -106,6 +107,7 @@ TEST_CASE("waves: reads of one slot keep their order if one of them is in a chai
 
 TEST_CASE("waves: commands over several slots wait only for reads of those slots") {
   RunWorld w(/*is_durable=*/true);
+  w.spread_slots();
   w.send({{"MGET", "x", "a"}, {"INCR", "b"}, {"GET", "c"}, {"DEL", "y", "d"}, {"DEL", "x", "e"}});
   CHECK(w.received() == "abcd");
   w.answer(0);
