@@ -160,6 +160,7 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
     const bool may_be_forgotten = shard.name == before.authority && !has_leader(shard);
     if ((!shard.leaves && !may_be_forgotten) || now.find_shard(shard.name) != nullptr) continue;
     std::vector<std::string> replicas;
+    replicas.reserve(shard.replicas.size());
     for (const Address& address : shard.replicas) replicas.push_back(address.text());
     // Only a leader can hand over slots.
     if (before.units_of(&shard).any() && !has_leader(shard)) {

@@ -1,5 +1,7 @@
 #include "cluster/admin/plan_json.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <utility>

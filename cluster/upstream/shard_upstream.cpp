@@ -621,6 +621,7 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken("lost-link-silent"))
     handler_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
+  lost.reserve(lane.waiting.size());
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
   for (UpstreamRequest* const& request : lane.in_flight) {
