@@ -121,7 +121,6 @@ bool Sender::adapt_to_several_shards(UpstreamRequest& request) {
   // The shard may have kept the reply of this read, but it looks for kept replies only for an ATOMIC that writes.
   if (request.is_in_doubt() && find_command_row(wrapped)->is_read_only())
     wrapped.front() = command_row(CommandId::kAtomic).name;
-  if (broken("spread-command-repeated") && request.stamps != nullptr) request.forget_stamp();
   backlog_.remove(request);
   request.row = find_command_row(wrapped);
   request.arguments = encoded_arguments(wrapped);

@@ -117,8 +117,7 @@ bool PeerSession::is_own_shard(std::string_view shard) const {
 // Returns true if the sender has assumed that this shard has all slots, and the command needs them but they are not
 // all here. A sender without a topology assumes that too.
 bool PeerSession::lacks_atomic(const CommandMessage& message, const Call& call) const {
-  if (shard_.accepts_all_keys() || !placement_.is_sharded(call.database) || broken("spread-unnoticed"))
-    return false;
+  if (shard_.accepts_all_keys() || !placement_.is_sharded(call.database)) return false;
   if (message.version == placement_.topology().version() && !placement_.ownership().has_one_owner())
     return false;
   const CommandRow& row = *call.row;
