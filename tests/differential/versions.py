@@ -78,6 +78,9 @@ class Redis70(Version):
     }
 
     def has_alike(self, args):
+        # A ZADD with more than 128 pairs did not make a skiplist of a set that stayed small.
+        if args[0].upper() == b"ZADD" and len(args) > 259 and (b"XX" in map(bytes.upper, args[2:6]) or len(set(args[-1:1:-2])) <= 130):
+            return False
         # XREAD could not ask for the last entry.
         if args[0].upper() == b"XREAD" and b"+" in args:
             return False

@@ -186,7 +186,7 @@ def the_dashboard_shows_them_and_the_archives():
         transfer.done(cluster.proxy, "backup", single)
         archiver = transfer.Transfer(cluster.proxy, "backup", continuous, "--follow").start()
         go(page, "backups")
-        shows(page, "#archives", str(single), str(continuous), " UTC", " s ago", timeout=30)
+        shows(page, "#archives", str(single), str(continuous), " UTC", " until at least ", timeout=30)
         check_looks(page)
         archiver.kill()
 

@@ -154,7 +154,10 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
         (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged()))
       continue;
     // Exempt by docs/queues-and-messages.md: "the client gets nil, even if the key has elements"
-    if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) continue;
+    if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) {
+      load_.oracle.add_consumers(calls[i]);
+      continue;
+    }
     // Exempt by docs/queues-and-messages.md: "skips a key whose shard is down, or silent for 1 s"
     const bool may_pass_over = calls[i].may_wait() && load_.calls.is_untagged() &&
                                !calls[i].group.database.is_whole() && chooses_among_keys_of(calls[i]) &&

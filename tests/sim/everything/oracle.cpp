@@ -81,6 +81,18 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
   return true;
 }
 
+void Oracle::add_consumers(const Call& call) {
+  if (call.row->id != CommandId::kXreadgroup) return;
+  const std::vector<std::string_view> args = views_of(call.words);
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kConsumer);
+  if (!read) return;
+  for (const std::string_view key : read->keys) {
+    store_.execute({"xgroup", "createconsumer", std::string(key), std::string(read->group.value_or("")),
+                    std::string(read->consumer)},
+                   call.group.database, {.now = now_()});
+  }
+}
+
 void Oracle::doubt(const Call& call) {
   if (!call.writes()) return;
   ++stats_.in_doubt;
@@ -293,10 +305,7 @@ ReplyValue Oracle::claim_entries(const Call& call, const ReplyValue& reply,
   if (!read) return store_.execute(call.words, call.group.database, setting);
   const std::string group(read->group.value_or(""));
   const std::string consumer(read->consumer);
-  // The consumer is also created in the streams that have delivered nothing.
-  for (const std::string_view key : read->keys)
-    store_.execute({"xgroup", "createconsumer", std::string(key), group, consumer}, call.group.database,
-                   setting);
+  add_consumers(call);
   const bool is_map = reply.elements.front().elements.empty();
   for (std::size_t i = 0; i < reply.elements.size(); i += is_map ? 2 : 1) {
     const ReplyValue* pair = is_map ? &reply.elements[i] : reply.elements[i].elements.data();

@@ -55,6 +55,8 @@ class Oracle {
   bool take(const Call& call, const ReplyValue& reply, Connection& connection);
   // The call has no reply, and may still take effect.
   void doubt(const Call& call);
+  // An XREADGROUP creates its consumer in each stream, even if it delivers nothing. Other calls are ignored.
+  void add_consumers(const Call& call);
   // Returns a lower bound of the reply's size. It executes the call, which must then be doubted.
   std::size_t measure_lost_reply(const Call& call);
 
