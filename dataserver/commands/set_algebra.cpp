@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <limits>
+#include <string>
+#include <unordered_set>
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
@@ -21,6 +23,32 @@ constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 
 enum class SetOperation : std::uint8_t { kIntersection, kUnion, kDifference };
 
+// Sets are merged in the order of their hashes, but slots that have come from different shards have different seeds.
+bool have_one_order(const Store& store, std::span<const std::string_view> keys) {
+  return !store.has_slot_seeds() || std::ranges::all_of(keys, [&](std::string_view key) {
+    return store.member_seed(key) == store.member_seed(keys.front());
+  });
+}
+
+// Returns the union or the difference of sets that have no common order.
+sets::Result combine_by_names(std::span<const SetMembers> all, SetOperation operation, CommandRoom& room) {
+  constexpr std::size_t kBytesOfName = 96;
+  std::unordered_set<std::string> seen;
+  sets::Result result;
+  const auto visit = [&](const SetMembers& set, bool keeps_new) {
+    set.visit_while([&](const StringValue& member) {
+      IntText scratch;
+      const std::string_view name = member.text(scratch);
+      if (seen.emplace(name).second && room.take(kBytesOfName + name.size()) && keeps_new)
+        result.members.push_back(member);
+      return !room.is_spent();
+    });
+  };
+  for (const SetMembers& set : all.subspan(1)) visit(set, operation == SetOperation::kUnion);
+  visit(all.front(), /*keeps_new=*/true);
+  return result;
+}
+
 // Empty after replying with an error.
 std::optional<sets::Result> combine(CommandContext& context, CommandRoom& room,
                                     std::span<const std::string_view> keys, SetOperation operation,
@@ -33,7 +61,9 @@ std::optional<sets::Result> combine(CommandContext& context, CommandRoom& room,
   const auto size_of = [&found](std::size_t i) { return (*found)[i].size(); };
   if (refuse_repeated(context, keys, kRepeatedMembersMax, size_of)) return std::nullopt;
   const std::size_t integers_max = context.store.options().encoding.set_integers;
-  sets::Result result = operation == SetOperation::kUnion ? sets::union_of(*found, room)
+  sets::Result result = operation != SetOperation::kIntersection && !have_one_order(context.store, keys)
+                            ? combine_by_names(*found, operation, room)
+                        : operation == SetOperation::kUnion ? sets::union_of(*found, room)
                         : operation == SetOperation::kDifference
                             ? sets::difference(*found, integers_max, room)
                             : sets::intersection(*found, count_max, room);

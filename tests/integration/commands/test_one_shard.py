@@ -82,6 +82,25 @@ def servers_json_keeps_it_on_one_shard(make):
                 assert connection.command("DBSIZE") == 3
 
 
+@case(timeout=60, variants={"cache": lambda: Cluster(2), "durable": lambda: ReplicatedCluster(1, 2)})
+def sets_of_slots_from_different_shards_are_combined(make):
+    """Each slot keeps the hash order of the shard that it has come from."""
+    with make() as cluster, cluster.proxy.redis() as client:
+        cluster.write(entries_with_database_0(cluster))
+        cluster.wait_slots({"a": 0, "b": 16384}, 30)
+        for size in (5, 300):
+            sets = {f"set:{size}:{number}": {f"m{at + number}" for at in range(size)} for number in range(8)}
+            for key, members in sets.items():
+                client.sadd(key, *members)
+            assert client.sunionstore("all", list(sets)) == size + 7
+            first, *others = sets
+            for number, other in enumerate(others):
+                assert client.sdiffstore("rest", [first, *["missing"] * 4, *[other] * 8]) == min(number + 1, size)
+                client.sadd(f"{{{other}}}beside", *sets[other])
+                client.execute_command("COPY", first, f"{{{other}}}copy")
+                assert client.sunionstore("all", [f"{{{other}}}copy", f"{{{other}}}beside"]) == len(sets[first] | sets[other])
+
+
 @case(timeout=60, variants=KINDS)
 def the_plan_warns_of_undeclared_keys(make):
     def warnings(servers):
