@@ -24,11 +24,11 @@ EXPIRE_SECONDS = 0.3
 # A command that waits has begun to do so, and the end of its time, by the clock that the servers see.
 WAIT_SECONDS = 0.05
 WAITED_MS = 1000
-# Exempt by docs/redis-compatibility.md: "In database 0 of a cluster, patterns must begin with the key's own {tag}"
+# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, patterns must begin with the key's own {tag}"
 _OF_A_CLUSTER = (b"-ERR BY option of SORT denied ", b"-ERR GET option of SORT denied ")
 _BULK = re.compile(rb"\$\d")
 _ENCODING = re.compile(rb"\$\d\r\n(?:int|embstr|raw|intset|listpack|hashtable|skiplist)\r\n")
-# Exempt by docs/redis-compatibility.md: "In database 0 a script must declare its keys"
+# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, a script must declare its keys"
 # A script may have caught it.
 _OF_A_SCRIPT_IN_A_CLUSTER = b"ERR Script attempted to access a non local key in a cluster node"
 
