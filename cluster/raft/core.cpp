@@ -114,10 +114,13 @@ void Core::handle(Tick event) {
     if (has_recent_quorum(membership(), now_))
       leading()->heartbeat_at = now_ + until_beat(now_, options_.timing.heartbeat);
     backoff_.shorten_if_quiet(now_);
+    const bool was_told = transferring() && leading()->transfer->told;
     if (!may_lead_) hand_over();
     continue_transfer();
     look_after_peers();
     send_round();
+    // The order may have been lost. And a replica that has just started obeys it only after a heartbeat.
+    if (was_told && transferring()) say(leading()->transfer->to, TimeoutNow{});
     answer_reads();
     return;
   }

@@ -116,7 +116,10 @@ void Driver::feed_task(Task task) {
     // The clock as it is now, not as it was when the turn began: a promise not to vote for another counts
     // from here, and what made it may have been sent since.
     if (options_.observer != nullptr) options_.observer->before_step(*core_, next.event);
+    const bool was_transferring = core_->transferring();
     raft::Output out = core_->step(world_.clock.now(), std::move(next.event));
+    if (was_transferring && !core_->transferring() && core_->is_leader())
+      log::info("the other replica has not taken over the leadership in time: this server goes on leading");
     if (options_.observer != nullptr) options_.observer->after_step(*core_, out);
     carry_out(std::move(out), std::move(next.done));
     if (life.expired()) return;

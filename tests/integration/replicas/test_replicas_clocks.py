@@ -65,9 +65,23 @@ def clock_that_was_wrong_at_the_start():
         clocks.shift(successor.name, 0)
         successor.wait_log("agrees", mark)
         cluster.wait_whole()
-        cluster.proxy.ringhold("MEMBER", "TRANSFER", "a", cluster.address(successor.name), who="admin")
+        moved = cluster.proxy.ringhold("MEMBER", "TRANSFER", "a", cluster.address(successor.name), who="admin")
+        assert moved.stdout == "OK\n", moved
         eventually(lambda: cluster.leader() is successor, "it leads")
         client.set("after", "x", px=600_000)
         for key in ("before", "after"):
             left = client.pttl(key)
             assert 500_000 < left <= 600_000, f"{key} has {left} ms left"
+
+
+@case(slow=True)
+def transfer_to_a_wrong_clock_is_given_up():
+    clocks = Clocks("a1", "a2", "a3")
+    with ReplicatedCluster(env=clocks.env()) as cluster, cluster.proxy.redis() as client:
+        leader, successor = cluster.leader(), cluster.followers()[0]
+        clocks.shift(successor.name, HOUR)
+        successor.wait_log("this replica will lead only if no other can")
+        mark = leader.log_size()
+        cluster.proxy.ringhold("MEMBER", "TRANSFER", "a", cluster.address(successor.name), who="admin")
+        leader.wait_log("has not taken over the leadership", mark)
+        assert client.incr("n") == 1

@@ -215,6 +215,19 @@ def status_is_the_same_from_everywhere():
 
 
 @case(timeout=90)
+def transfer_to_a_replica_that_has_just_started():
+    """The leader's link to it is not back yet, so the first order to campaign is lost."""
+    with ReplicatedCluster() as cluster:
+        leader, successor = cluster.leader(), cluster.followers()[0]
+        cluster.wait_whole(lag_max=0)
+        with leader.connect("admin") as admin:
+            successor.stop()
+            successor.start()
+            assert admin.command("MEMBER", "TRANSFER", cluster.address(successor.name)) == "OK"
+        eventually(lambda: cluster.leader() is successor, "it leads")
+
+
+@case(timeout=90)
 def replica_moves_to_another_address():
     """With its folder: it is the same replica, and everybody finds it there, also when it leads."""
     with ReplicatedCluster() as cluster, Counting(cluster.proxy) as load:

@@ -83,6 +83,7 @@ class Shard {
       wire.pop_front();
       const std::uint8_t to = message.to.value.bytes[15];
       if (cut.contains(to) || cut.contains(message.from.value.bytes[15]) || !nodes.contains(to)) continue;
+      if (loses_timeout_now && std::holds_alternative<TimeoutNow>(message.body)) continue;
       step(to, message);
     }
     CHECK(wire.empty());
@@ -126,6 +127,7 @@ class Shard {
   std::deque<Message> wire;
   std::map<std::uint8_t, bool> cut;      // nothing reaches it, or comes from it
   std::map<std::uint8_t, bool> stopped;  // it is given no time
+  bool loses_timeout_now = false;
 
  private:
   void take(std::uint8_t number, Output out) {

@@ -54,7 +54,9 @@ TEST_CASE("regression: a second transfer does not give back the lease that the f
   shard.step(leader, TransferLeadership{replica(told)});
   const auto order = shard.intercept<TimeoutNow>();  // it is on its way for a long time
   REQUIRE(order.has_value());
+  shard.loses_timeout_now = true;
   shard.pass(milliseconds(700));
+  shard.loses_timeout_now = false;
   REQUIRE(shard.core(leader).is_leader());
   CHECK_FALSE(shard.core(leader).lease_holds(shard.now));
 
@@ -161,7 +163,9 @@ TEST_CASE("regression: a leader that may not lead tries again to hand over") {
   shard.pass(milliseconds(200));
   shard.step(leader, MayLead{false});
   REQUIRE(shard.intercept<TimeoutNow>().has_value());  // it is lost
+  shard.loses_timeout_now = true;
   shard.pass(milliseconds(700));
+  shard.loses_timeout_now = false;
   REQUIRE(shard.core(leader).is_leader());
   shard.pass(milliseconds(1500));
   CHECK_FALSE(shard.core(leader).is_leader());
