@@ -47,7 +47,7 @@ void KeyUndo::save(const HashedKey& key, const Entry* entry) {
                                                           : Kind::kCopied;
   const Entry::Head head{key.bytes, key.order, entry == nullptr ? kNoDeadline : entry->deadline()};
   keys_.reserve(kUnindexedKeysMax);
-  keys_.push_back({kind == Kind::kCopied ? Entry::copy(heap_, head, *entry)
+  keys_.push_back({kind == Kind::kCopied ? Entry::copy(heap_, head, *entry, store_.seed(key.slot))
                                          : Entry::create_string(heap_, head, StringValue::raw("")),
                    hash_of(key), key.slot, kind});
   if (kind == Kind::kLarge)

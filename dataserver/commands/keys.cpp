@@ -7,25 +7,10 @@
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/keyspace/keys_ahead.h"
-#include "dataserver/store/types/set/sets.h"
 
 namespace ringhold::handlers {
 
 namespace {
-
-// All sets of a slot have the order of its seed, on which merges and the picks of SPOP rely. A set that has come from
-// another slot may have another one.
-void adopt_order_of_slot(CommandContext& context, const HashedKey& key) {
-  Store& store = context.store;
-  const Entry* entry = store.has_slot_seeds() ? store.peek(key) : nullptr;
-  if (entry == nullptr || entry->type() != ValueType::kSet) return;
-  const SetMembers set(*entry, store.seed(key.slot));
-  if (set.table() == nullptr || set.table()->seed() == store.seed(key.slot)) return;
-  std::vector<StringValue> members;
-  members.reserve(set.size());
-  set.for_each([&members](const StringValue& member) { members.push_back(member); });
-  sets::replace(store, key.bytes, {.members = members, .keeps_deadline = true}, context.now);
-}
 
 void count_keys(CommandContext& context, Use use) {
   std::int64_t count = 0;
@@ -53,7 +38,6 @@ void rename_key(CommandContext& context, IfTaken if_taken) {
   if (taken && if_taken == IfTaken::kRefuse) return context.reply.integer(0);
   if (from.bytes != to.bytes) {
     context.store.rename(from, to, context.now);
-    adopt_order_of_slot(context, to);
     tell_key_event(context, "rename_from", KeyEventClass::kGeneric, from.bytes);
     tell_key_event(context, "rename_to", KeyEventClass::kGeneric, to.bytes);
   }
@@ -95,7 +79,6 @@ void copy(CommandContext& context) {
   if (!replaces && context.store.find(to, context.now, Use::kWrite)) return context.reply.integer(0);
   if (CommandRoom(context).refuses_value(bytes)) return;
   context.store.copy(from, to, context.now);
-  adopt_order_of_slot(context, to);
   tell_key_event(context, "copy_to", KeyEventClass::kGeneric, to.bytes);
   context.reply.integer(1);
 }

@@ -251,6 +251,10 @@ void Store::rename(const HashedKey& from, const HashedKey& to, UnixMs now) {
   if (const Place old = find(to, now, Use::kWrite)) erase(to, old, KeyEvent::kNone);
   const Place source = find(from, now, Use::kWrite);
   INVARIANT(source);
+  if (!source.entry->fits_seed(seed(to.slot))) {
+    insert_copy(to, *source.entry, now);
+    return erase(from, source, KeyEvent::kNone);
+  }
   const UnixMs deadline = source.entry->deadline();
   Entry* entry = nullptr;
   {
@@ -278,7 +282,7 @@ void Store::insert_copy(const HashedKey& key, const Entry& entry, UnixMs now) {
   const SlotGrowth bytes(*this, key.slot);
   const Entry::Head head{key.bytes, key.order, entry.deadline(), static_cast<std::uint32_t>(now)};
   Place target;
-  target.entry = Entry::copy(heap_, head, entry);
+  target.entry = Entry::copy(heap_, head, entry, seed(key.slot));
   insert(key, target);
 }
 

@@ -268,7 +268,7 @@ class Store {
   void count_expiring_hash(Slot slot, std::int64_t sign);
   void erase(const HashedKey& key, Place place, KeyEvent event = KeyEvent::kDel);
   // Moves or copies the value and the deadline of `from`, which exists, over whatever `to` has. The keys
-  // differ, and their slots have the same seed: in a cluster, they are in one slot or one whole database.
+  // differ. The members get the order of their new slot, so a rename to a slot with another seed copies them.
   void rename(const HashedKey& from, const HashedKey& to, UnixMs now);
   void copy(const HashedKey& from, const HashedKey& to, UnixMs now);
   // Creates the key, which is absent, with a copy of the value and the deadline of an entry from anywhere.

@@ -225,8 +225,9 @@ Entry* Entry::create_large_string(CountedHeap& heap, const Head& head, LargeStri
   return entry;
 }
 
-Entry* Entry::copy(CountedHeap& heap, const Head& head, const Entry& from) {
-  if (from.type() != ValueType::kString || from.is_large_string()) return copy_collection(heap, head, from);
+Entry* Entry::copy(CountedHeap& heap, const Head& head, const Entry& from, std::uint64_t seed) {
+  if (from.type() != ValueType::kString || from.is_large_string())
+    return copy_collection(heap, head, from, seed);
   if (from.payload() == Payload::kInt) return create_string(heap, head, StringValue::number(from.integer()));
   IntText unused;
   Entry* entry = create_string(heap, head, StringValue::raw(from.text(unused)));
@@ -241,6 +242,10 @@ Entry* Entry::take(CountedHeap& heap, const Head& head, Entry* from) {
   std::memcpy(entry->base() + entry->payload_at(), from->base() + from->payload_at(), from->payload_bytes());
   heap.release(from, from->own_bytes());
   return entry;
+}
+
+bool Entry::fits_seed(std::uint64_t seed) const {
+  return payload() != Payload::kTable || collection()->fits_seed(seed);
 }
 
 void Entry::destroy(CountedHeap& heap, Entry* entry) {

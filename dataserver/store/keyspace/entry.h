@@ -120,8 +120,11 @@ class Entry {
   // With a packed payload of `size` bytes, which the caller fills.
   static Entry* create_packed(CountedHeap& heap, const Head& head, ValueType type, std::size_t size);
   // An entry with a copy of the value (COPY), or with the value itself, which ends `from` (RENAME).
-  static Entry* copy(CountedHeap& heap, const Head& head, const Entry& from);
+  // `seed` is that of the copy's slot.
+  static Entry* copy(CountedHeap& heap, const Head& head, const Entry& from, std::uint64_t seed);
   static Entry* take(CountedHeap& heap, const Head& head, Entry* from);
+  // Whether the value may be taken as it is into a slot with this seed.
+  bool fits_seed(std::uint64_t seed) const;
   // However much hangs off it.
   static void destroy(CountedHeap& heap, Entry* entry);
   // Frees what hangs off it, about `steps` items of a collection at most; true once the entry itself may go.
@@ -311,7 +314,7 @@ class Entry {
   char* mutable_text() { return payload() == Payload::kHeap ? heap_ref().data : base() + payload_at(); }
   const LargeString& large_string() const;
   static Entry* resize_large(CountedHeap& heap, Entry* entry, std::uint32_t size);
-  static Entry* copy_collection(CountedHeap& heap, const Head& head, const Entry& from);
+  static Entry* copy_collection(CountedHeap& heap, const Head& head, const Entry& from, std::uint64_t seed);
   void put_head(const Head& head, const Shape& shape);
   void set_shape(const Shape& shape);
   bool has_shape(const Shape& shape) const {

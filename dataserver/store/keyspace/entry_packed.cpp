@@ -45,7 +45,7 @@ Entry* Entry::create_packed(CountedHeap& heap, const Head& head, ValueType type,
   return entry;
 }
 
-Entry* Entry::copy_collection(CountedHeap& heap, const Head& head, const Entry& from) {
+Entry* Entry::copy_collection(CountedHeap& heap, const Head& head, const Entry& from, std::uint64_t seed) {
   if (from.is_packed()) {
     Entry* entry = create_packed(heap, head, from.type(), from.packed().size());
     copy_bytes(entry->mutable_packed(), from.packed());
@@ -55,7 +55,7 @@ Entry* Entry::copy_collection(CountedHeap& heap, const Head& head, const Entry& 
   Shape shape = from.shape();
   shape.deadline = head.deadline != kNoDeadline;
   Entry* entry = allocate(heap, head, shape);
-  entry->put_collection(from.collection()->clone(heap));
+  entry->put_collection(from.collection()->clone_for_seed(heap, seed));
   return entry;
 }
 

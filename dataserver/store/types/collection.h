@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <new>
 #include <utility>
 
@@ -28,6 +29,10 @@ class Collection {
   // The same, by counting everything again. For tests.
   virtual std::size_t recount_bytes() const = 0;
   virtual Collection* clone(CountedHeap& heap) const = 0;
+  // Hashes, sets and sorted sets order their members by the seed of their slot. The other types have no seed.
+  virtual bool fits_seed(std::uint64_t /*seed*/) const { return true; }
+  // Returns a copy that fits the seed.
+  virtual Collection* clone_for_seed(CountedHeap& heap, std::uint64_t /*seed*/) const { return clone(heap); }
   // Frees up to about `steps` items and takes off `steps` what was freed, at least 1 unless it was empty. It
   // is of no use but for this from then on. True once nothing is left but the object itself. Precondition:
   // !is_being_read().

@@ -30,10 +30,13 @@ class MemberCollection final : public Collection {
     return size_class(sizeof(*this)) + members_.recount_bytes() +
            (deadlines_ != nullptr ? deadlines_->recount_bytes() : 0);
   }
-  Collection* clone(CountedHeap& heap) const override {
-    auto* copy = make_counted<MemberCollection>(heap, members_.seed());
+  Collection* clone(CountedHeap& heap) const override { return clone_for_seed(heap, members_.seed()); }
+  bool fits_seed(std::uint64_t seed) const override { return members_.seed() == seed; }
+  Collection* clone_for_seed(CountedHeap& heap, std::uint64_t seed) const override {
+    auto* copy = make_counted<MemberCollection>(heap, seed);
     members_.clone_to(heap, copy->members_);
-    if (deadlines_ != nullptr) copy->deadlines_ = static_cast<SortedSet*>(deadlines_->clone(heap));
+    if (deadlines_ != nullptr)
+      copy->deadlines_ = static_cast<SortedSet*>(deadlines_->clone_for_seed(heap, seed));
     return copy;
   }
   bool free_some(CountedHeap& heap, std::size_t& steps) override {

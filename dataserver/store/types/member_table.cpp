@@ -265,6 +265,13 @@ std::size_t MemberTable::recount_bytes() const {
 }
 
 void MemberTable::clone_to(CountedHeap& heap, MemberTable& to) const {
+  if (to.seed_ != seed_) {
+    for (Place place = first(); place; place = next(place)) {
+      const std::string_view value = place.element->value();
+      std::ranges::copy(value, to.insert(heap, place.element->name(), value.size()).element->mutable_value());
+    }
+    return;
+  }
   const GrowthCount count(heap, to.bytes_);
   if (directory_ == nullptr) return;
   to.directory_ = static_cast<Leaf**>(heap.allocate(size_class(slots() * sizeof(Leaf*))));

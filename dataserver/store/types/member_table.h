@@ -83,7 +83,7 @@ class MemberTable {
   // element's is the top `bits` of its hash. Null if the bin has not so many. See random_pick.h.
   Element* in_bin(unsigned bits, std::uint64_t bin, std::size_t index) const;
 
-  // Makes a copy of everything in `to`, which is empty and has the same seed.
+  // Makes a copy of everything in `to`, which is empty. That is faster if it has the same seed.
   void clone_to(CountedHeap& heap, MemberTable& to) const;
   // As Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);

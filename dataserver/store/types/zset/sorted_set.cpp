@@ -40,8 +40,8 @@ std::size_t SortedSet::recount_bytes() const {
   return size_class(sizeof(SortedSet)) + members_.recount_bytes() + order_.recount_bytes();
 }
 
-Collection* SortedSet::clone(CountedHeap& heap) const {
-  auto* copy = make_counted<SortedSet>(heap, seed_);
+Collection* SortedSet::clone_for_seed(CountedHeap& heap, std::uint64_t seed) const {
+  auto* copy = make_counted<SortedSet>(heap, seed);
   order_.walk(0, size(), Direction::kForward, [&heap, copy](const Element& element) {
     copy->insert(heap, element.name(), score_of(element));
   });

@@ -33,7 +33,9 @@ class SortedSet final : public Collection {
     return size_class(sizeof(SortedSet)) + members_.bytes() + order_.bytes();
   }
   std::size_t recount_bytes() const override;
-  Collection* clone(CountedHeap& heap) const override;
+  Collection* clone(CountedHeap& heap) const override { return clone_for_seed(heap, seed_); }
+  bool fits_seed(std::uint64_t seed) const override { return seed_ == seed; }
+  Collection* clone_for_seed(CountedHeap& heap, std::uint64_t seed) const override;
   bool free_some(CountedHeap& heap, std::size_t& steps) override;
   void dispose(CountedHeap& heap) override { release_counted(heap, this); }
   ReaderList& readers() override { return members_.readers(); }
