@@ -92,7 +92,10 @@ void Store::count_deadline(const HashedKey& key, UnixMs before, UnixMs after) {
     }
   }
   if (with_deadlines_ != nullptr) {
-    if (before == kNoDeadline) with_deadlines_->add(slot, 1);
+    if (before == kNoDeadline) {
+      with_deadlines_->add(slot, 1);
+      marks_.mark(slot, key.order.tag());
+    }
     if (after == kNoDeadline) with_deadlines_->remove(slot, 1, deadlines_[slot.value].count == 0);
   }
   lower_earliest(key, after);
@@ -129,7 +132,10 @@ Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
   --size_;
   const bool is_empty = slots_[key.slot.value].table.empty();
   occupied_.remove(key.slot, 1, is_empty);
-  if (is_empty) ranges_.forget(key.slot);
+  if (is_empty) {
+    ranges_.forget(key.slot);
+    marks_.forget(key.slot);
+  }
   if (place.entry->has_field_deadlines()) count_timed_hash(key, *place.entry, -1);
   if (DatabaseFigures* whole = whole_of(key.slot)) --whole->keys;
   change_deadline(key, place.entry->deadline(), kNoDeadline);
@@ -316,6 +322,7 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
     occupied_.remove(slot, keys.table.count(), /*is_empty_now=*/true);
     if (with_deadlines_ != nullptr) with_deadlines_->remove(slot, deadlines.count, /*is_empty_now=*/true);
     ranges_.forget(slot);
+    marks_.forget(slot);
   }
   all_deadlines_.count += factor * deadlines.count;
   all_deadlines_.sum += factor * deadlines.sum;

@@ -37,6 +37,7 @@
 #include "common/base/release_level.h"
 #include "common/base/slot.h"
 #include "common/tenants/tenants.h"
+#include "dataserver/store/keyspace/deadline_marks.h"
 #include "dataserver/store/keyspace/deadline_ranges.h"
 #include "dataserver/store/keyspace/dropped_tables.h"
 #include "dataserver/store/keyspace/entry.h"
@@ -665,6 +666,7 @@ class Store {
   std::optional<Aging> aging_;  // the round of age_slice
   DeadlineRanges ranges_;
   OccupiedSlots occupied_;
+  DeadlineMarks marks_;
 };
 
 // What every command does is inlined into it, but for hashing and probing.

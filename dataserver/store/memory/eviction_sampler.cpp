@@ -24,6 +24,8 @@ constexpr int kWindowsPerVictim = 2;
 constexpr std::int64_t kLooksPerVictim = 128;
 // Sampling pauses after about this many keys of one slot, to check whether its work budget is used up.
 constexpr std::uint64_t kLooksAtOnce = 1024;
+// If a slot has this many keys for each evictable one, finding those by their marks is faster than reading all.
+constexpr std::uint64_t kSparseRatio = 8;
 
 // 2^64 divided by the golden ratio. Its multiples are spread more evenly than random numbers (Knuth, The Art
 // of Computer Programming, 6.4), so each part of the line gets its windows at regular intervals.
@@ -100,12 +102,18 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
     const std::uint64_t slot_length = keys * kKeyLength;
     const std::uint64_t table_keys = store_.slots_[slot].table.count();
     std::uint64_t length = std::min(left, slot_length - offset);
-    if (table_keys > kLooksAtOnce) length = std::min(length, slot_length * kLooksAtOnce / table_keys + 1);
-    // Sampling a whole slot is the usual case, and needs no division.
-    const bool is_whole = length == slot_length;
-    const TagRange tags =
-        is_whole ? TagRange{0, kKeyLength} : TagRange{offset / keys, (offset + length) / keys};
-    sample_tags(slice, policy, slot, tags);
+    if (!is_any && table_keys >= std::max<std::uint64_t>(DeadlineMarks::kKeysMin, keys * kSparseRatio)) {
+      const TagRange tags{offset / keys, (offset + length) / keys};
+      const std::uint64_t reached = sample_marked(slice, policy, slot, tags);
+      if (reached < tags.end) length = reached * keys - offset;
+    } else {
+      if (table_keys > kLooksAtOnce) length = std::min(length, slot_length * kLooksAtOnce / table_keys + 1);
+      // Sampling a whole slot is the usual case, and needs no division.
+      const bool is_whole = length == slot_length;
+      const TagRange tags =
+          is_whole ? TagRange{0, kKeyLength} : TagRange{offset / keys, (offset + length) / keys};
+      sample_tags</*kRenewsMarks=*/false>(slice, policy, slot, tags);
+    }
     left -= length;
     offset += length;
     if (offset < slot_length) continue;
@@ -116,6 +124,27 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
   window_length_left_ = left;
 }
 
+// Samples the marked cells among `tags` until the work budget is used up. Returns the tag at which to continue.
+// That is after `tags.first` unless the range is empty. Precondition: some budget is left.
+[[gnu::noinline]] std::uint64_t EvictionSampler::sample_marked(Slice& slice, EvictionPolicy policy,
+                                                               std::uint32_t slot, TagRange tags) {
+  const Slot marked_slot{static_cast<std::uint16_t>(slot)};
+  const std::uint64_t table_keys = store_.slots_[slot].table.count();
+  const std::uint64_t tags_at_once = std::max<std::uint64_t>(kKeyLength * kLooksAtOnce / table_keys, 1);
+  DeadlineMarks& marks = store_.marks_;
+  marks.fit(marked_slot, table_keys);
+  while (tags.first < tags.end && slice.looks_left > 0) {
+    const std::uint64_t first = marks.first_marked(marked_slot, tags);
+    const TagRange run{first,
+                       marks.first_unmarked(marked_slot, {first, std::min(tags.end, first + tags_at_once)})};
+    marks.clear(marked_slot, run);
+    sample_tags</*kRenewsMarks=*/true>(slice, policy, slot, run);
+    tags.first = run.end;
+  }
+  return tags.first;
+}
+
+template <bool kRenewsMarks>
 void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags) {
   const UnixMs now = slice.now;
   std::int64_t looks = 1;  // Accessing the table is charged like examining one key.
@@ -124,6 +153,8 @@ void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint
     ++looks;
     const Entry& entry = *EntryTable::entry_of(bucket);
     if (!may_evict(entry, policy)) continue;
+    if constexpr (kRenewsMarks)
+      store_.marks_.mark(Slot{static_cast<std::uint16_t>(slot)}, TagTable::tag_of(bucket));
     const std::uint64_t rank = sampled_rank(entry, policy, now, store_.chance_);
     if (pool_.admits(rank) && !is_excluded(slice, slot, entry))
       pool_.add({rank, slot, static_cast<std::uint32_t>(TagTable::tag_of(bucket))});

@@ -5,7 +5,8 @@
 // as its number of such keys, and a key's hash gives its position within that part. A sample is a short
 // window of the line. All windows have the same length and their starts are spread evenly, so every key is
 // sampled equally often, and no large slot or database is ever sampled for long. The keys of a window are
-// neighbours in their tables, which makes them cheap to reach.
+// neighbours in their tables, which makes them cheap to reach. Where few keys of a slot have a deadline, a
+// volatile policy skips the others with the help of DeadlineMarks.
 //
 // The sampled keys with the highest ranks wait in a pool, and the highest of them is the next victim.
 // tests/unit/store/memory/eviction_traces_test.cpp compares the result with an exact LRU list.
@@ -53,6 +54,8 @@ class EvictionSampler {
  private:
   bool take_samples(Slice& slice, std::uint64_t keys);
   void walk_window(Slice& slice, EvictionPolicy policy);
+  std::uint64_t sample_marked(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags);
+  template <bool kRenewsMarks>
   void sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags);
   std::optional<Victim> confirm(const Slice& slice, const EvictionPool::Candidate& candidate);
   bool is_excluded(const Slice& slice, std::uint32_t slot, const Entry& entry) const;

@@ -237,8 +237,28 @@ TEST_CASE("eviction: the search for a few keys with a deadline in a large slot g
   for (std::size_t oldest = 0; oldest < 5; ++oldest) {
     int slices = 1;
     while (store.evictor().evict_slice(100'000, 0, 1, which) == 0) REQUIRE(++slices < 10);
-    CHECK(slices > 1);
+    // The first search has found out where no key has a deadline.
+    CHECK((slices > 1) == (oldest == 0));
     CHECK(count_gone(store, with_tags<0, 1>, 0, oldest + 1) == oldest + 1);
+  }
+}
+
+TEST_CASE("eviction: keys without a deadline are not examined again, until they get one") {
+  constexpr std::size_t kLasting = 100'000;
+  constexpr std::size_t kExpiring = 100;
+  const Evictable which{EvictionPolicy::kVolatileLru};
+  Store store({});
+  for (std::size_t i = 0; i < kLasting; ++i) put_key(store, with_tags<0, 1>(i), kNoDeadline, 1000);
+  for (std::size_t round = 0; round < 4; ++round) {
+    for (std::size_t i = round * kExpiring; i < (round + 1) * kExpiring; ++i)
+      put_key(store, with_tags<0, 1>(i % 2 == 0 ? i : kLasting + i), 1'000'000, 1000);
+    std::size_t slices = 0;
+    for (; store.deadlines() > 0; ++slices) {
+      REQUIRE(slices < 100 * kExpiring);
+      store.evictor().evict_slice(2000, 0, 1, which);
+    }
+    if (round > 0) CHECK(slices == kExpiring);
+    CHECK(store.size() == kLasting - (round + 1) * kExpiring / 2);
   }
 }
 
