@@ -54,7 +54,9 @@ void Worker::adopt(acl::UserSetPtr users, bool are_first) {
 }
 
 void Worker::take_users_of_topology(bool are_first) {
-  replace_users(std::make_shared<const acl::UserSet>(acl::UserSet::decode(topology()->users)), are_first);
+  replace_users(
+      std::make_shared<const acl::UserSet>(acl::UserSet::decode(topology()->users, &users_.users())),
+      are_first);
 }
 
 void Worker::replace_users(acl::UserSetPtr users, bool are_first) {

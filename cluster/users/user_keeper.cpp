@@ -102,7 +102,7 @@ void UserKeeper::on_topology_changed() {
   const bool is_first = topology_.current() != nullptr && !std::exchange(has_topology_, true);
   if (const std::string& newest = last_users_.newest(topology_.newest()); newest != cluster_users_) {
     cluster_users_ = newest;
-    adopt_users(acl::UserSet::decode(newest), is_first);
+    adopt_users(acl::UserSet::decode(newest, users_.get()), is_first);
   } else if (is_first) {
     options_.on_users(users_, /*are_first=*/true);
   }

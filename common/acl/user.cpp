@@ -41,7 +41,8 @@ bool is_sha256(std::string_view text) {
   return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-User::User(std::string name) : name_(std::move(name)), caller_text_(name_) {}
+User::User(std::string name)
+    : name_(std::move(name)), caller_text_(name_), peer_text_(text(Audience::kPeers)) {}
 
 std::optional<User> User::from_caller_text(std::string_view text) {
   const std::vector<std::string_view> words = words_of(text);
@@ -66,6 +67,7 @@ std::optional<RuleError> User::apply(Words rules) {
       return RuleError{first, rule, applied.error().message};
   }
   caller_text_ = name_ + " " + selectors_text(Audience::kPeers);
+  peer_text_ = text(Audience::kPeers);
   return std::nullopt;
 }
 

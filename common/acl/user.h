@@ -69,6 +69,8 @@ class User {
   // Returns the user's name and selectors as text. The text is sent with a script, so that the shard can
   // check the script's calls.
   const std::string& caller_text() const { return caller_text_; }
+  // Returns text(Audience::kPeers). It is kept, because each change of any user needs it for all users.
+  const std::string& peer_text() const { return peer_text_; }
 
  private:
   Result<void> apply_rule(std::string_view rule);
@@ -89,6 +91,7 @@ class User {
   std::vector<std::string> password_hashes_;
   std::vector<Selector> selectors_{1};
   std::string caller_text_;
+  std::string peer_text_;
 };
 
 using UserPtr = std::shared_ptr<const User>;

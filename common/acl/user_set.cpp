@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "common/acl/limits.h"
@@ -30,6 +31,31 @@ bool decode_user(Words words, UserSet& set) {
   return is_understood;
 }
 
+// Finds the users of an earlier set by their lines. Both the set and the lines are in the order of the names.
+class KnownUsers {
+ public:
+  explicit KnownUsers(const UserSet* known) {
+    if (known != nullptr) left_ = {known->users.begin(), known->users.end()};
+  }
+
+  // Adds the user of the line "CREATED EDITED user NAME RULE..." to `set`, if it is known with just these rules.
+  bool share(std::string_view line, UserSet& set) {
+    const std::optional<std::uint64_t> created = parse_uint64(take_up_to(line, ' '));
+    const std::string_view edited = take_up_to(line, ' ');
+    std::string_view rest = line;
+    if (!created || (edited != "0" && edited != "1") || take_up_to(rest, ' ') != "user") return false;
+    const std::string_view name = take_up_to(rest, ' ');
+    while (!left_.empty() && left_.front().first < name) left_.advance(1);
+    if (left_.empty() || left_.front().second.user->peer_text() != line) return false;
+    set.users.insert_or_assign(set.users.end(), left_.front().first,
+                               UserSet::Entry{left_.front().second.user, *created, edited == "1"});
+    return true;
+  }
+
+ private:
+  std::ranges::subrange<decltype(UserSet::users)::const_iterator> left_;
+};
+
 // Returns true if an element of UserSet::requests is a time and not a request id. Times are stored in the
 // list of request ids, because every release preserves that list. A time is recognised by its range.
 bool is_request_time(std::uint64_t number) {
@@ -41,8 +67,7 @@ bool is_request_time(std::uint64_t number) {
 std::size_t bytes_of_users(const UserSet& set) {
   constexpr std::size_t kNumbersBytes = 5;
   std::size_t bytes = 0;
-  for (const auto& [name, entry] : set.users)
-    bytes += entry.user->text(Audience::kPeers).size() + kNumbersBytes;
+  for (const auto& [name, entry] : set.users) bytes += entry.user->peer_text().size() + kNumbersBytes;
   return bytes;
 }
 
@@ -261,7 +286,10 @@ std::string UserSet::encode() const {
   if (change == 0) return {};
   std::string text = tenants.encode() + fmt::format("change {}\nrevision {}\n", change, revision);
   for (const auto& [name, entry] : users)
-    text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text(Audience::kPeers));
+    text.append(fmt::format_int(entry.created).c_str())
+        .append(entry.is_edited ? " 1 " : " 0 ")
+        .append(entry.user->peer_text())
+        .append("\n");
   // Retired names are sent as deleted users, which every release understands. The user `default`, which cannot be
   // deleted, ends each of the first two lists.
   bool has_names = false;
@@ -275,11 +303,14 @@ std::string UserSet::encode() const {
   return text;
 }
 
-UserSet UserSet::decode(std::string_view text) {
+UserSet UserSet::decode(std::string_view text, const UserSet* known) {
   UserSet set;
   set.tenants = TenantTable::take(text, set.is_partial);
+  KnownUsers known_users(known);
   while (!text.empty()) {
-    const std::vector<std::string_view> words = words_of(take_line(text));
+    const std::string_view line = take_line(text);
+    if (known_users.share(line, set)) continue;
+    const std::vector<std::string_view> words = words_of(line);
     const std::string_view kind = words.size() == 2 ? words[0] : "";
     if (kind == "change" || kind == "revision") {
       (kind == "change" ? set.change : set.revision) = parse_uint64(words[1]).value_or(0);

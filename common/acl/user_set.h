@@ -94,7 +94,8 @@ struct UserSet {
 
   std::string encode() const;
   // Decoding fails closed: a user whose line is not understood is disabled and has no rights.
-  static UserSet decode(std::string_view text);
+  // Users that are the same in `known` are shared with it, which is much faster than parsing their rules.
+  static UserSet decode(std::string_view text, const UserSet* known = nullptr);
 };
 
 using UserSetPtr = std::shared_ptr<const UserSet>;

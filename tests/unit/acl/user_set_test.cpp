@@ -48,6 +48,24 @@ TEST_CASE("users: the stored form of level 10 stays readable") {
   CHECK_FALSE(shop->user->may_read("other", 0));
 }
 
+TEST_CASE("users: a change parses only the users that differ") {
+  UserSet before = file_of(users_with_passwords(20));
+  before.change = 1;
+  UserSet next = before;
+  const std::string_view off[] = {"off"};
+  REQUIRE(next.set_user("u12", off));
+  REQUIRE(next.set_user("u13", {}));
+  REQUIRE(next.set_user("u14b", off));
+  REQUIRE(next.delete_user("u15"));
+  const UserSet arrived = UserSet::decode(next.encode(), &before);
+  CHECK(arrived.encode() == next.encode());
+  CHECK_FALSE(arrived.find("u12")->user->is_on());
+  for (const auto& [name, entry] : arrived.users) {
+    const UserSet::Entry* old = before.find(name);
+    CHECK((old != nullptr && old->user == entry.user) == (name != "u12" && name != "u14b"));
+  }
+}
+
 TEST_CASE("users: one with a rule of a later release is off") {
   const UserSet set = UserSet::decode("change 1\n0 0 user default on nopass ~* +@all weekday=monday\n");
   CHECK(set.is_partial);
