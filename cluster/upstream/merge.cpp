@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/resp/flat_reader.h"
 #include "common/resp/reply_element.h"
 #include "common/resp/reply_parser.h"
 
@@ -88,45 +89,45 @@ bool concat(std::span<const GatherPart> parts, ReplyWriter& writer) {
   return true;
 }
 
-std::optional<std::uint64_t> cursor_of(std::string_view reply) {
-  const auto decoded = decode_reply(reply);
-  if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) return std::nullopt;
-  return parse_uint64(decoded->text);
-}
-
 struct ScanPage {
   std::uint64_t next = 0;
-  std::vector<std::string_view> keys_and_positions;
+  std::uint64_t keys = 0;
+  FlatReader reader;  // At the first key. Each key is followed by its position.
 };
 
 std::optional<ScanPage> scan_page(std::string_view reply) {
-  const auto halves = split_aggregate(reply);
-  if (!halves || halves->size() != 2) return std::nullopt;
-  const auto next = cursor_of((*halves)[0]);
-  auto keys = split_aggregate((*halves)[1]);
-  if (!next || !keys || keys->size() % 2 != 0) return std::nullopt;
-  return ScanPage{*next, std::move(*keys)};
+  FlatReader reader(reply);
+  if (reader.array() != 2U) return std::nullopt;
+  const auto cursor = reader.bulk();
+  const auto next = cursor ? parse_uint64(cursor->text) : std::nullopt;
+  const auto elements = reader.array();
+  if (!next || !elements || *elements % 2 != 0 || *elements > reply.size()) return std::nullopt;
+  return ScanPage{*next, *elements / 2, reader};
 }
 
 // All shards scan from the same cursor, and each gets as far as it gets. The merged page ends where the
 // slowest one ended; what the others found beyond that will be found again, so it is left out here.
-bool scan(std::span<const GatherPart> parts, ReplyWriter& writer) {
+[[gnu::flatten]] bool scan(std::span<const GatherPart> parts, ReplyWriter& writer) {
   std::vector<ScanPage> pages;
   std::uint64_t next = 0;  // 0: all of them are through
+  std::uint64_t found = 0;
   for (const GatherPart& part : parts) {
     auto page = scan_page(part.reply);
     if (!page) return false;
     if (page->next != 0) next = next == 0 ? page->next : std::min(next, page->next);
-    pages.push_back(std::move(*page));
+    found += page->keys;
+    pages.push_back(*page);
   }
   std::vector<std::string_view> keys;
-  for (const ScanPage& page : pages) {
-    for (std::size_t i = 0; i < page.keys_and_positions.size(); i += 2) {
-      const auto position = integer_of(page.keys_and_positions[i + 1]);
-      if (!position) return false;
-      if (next == 0 || static_cast<std::uint64_t>(*position) < next)
-        keys.push_back(page.keys_and_positions[i]);
+  keys.reserve(found);
+  for (ScanPage& page : pages) {
+    for (std::uint64_t i = 0; i < page.keys; ++i) {
+      const auto key = page.reader.bulk();
+      const auto position = page.reader.integer();
+      if (!key || !position) return false;
+      if (next == 0 || *position < next) keys.push_back(key->raw);
     }
+    if (!page.reader.at_end()) return false;
   }
   writer.array(2);
   writer.bulk(std::to_string(next));

@@ -1,7 +1,9 @@
 #include "dataserver/session/merged_replies.h"
 
+#include <cstdint>
+
 #include "common/base/check.h"
-#include "common/resp/reply_parser.h"
+#include "common/resp/flat_reader.h"
 #include "dataserver/store/keyspace/scan_position.h"
 
 namespace ringhold {
@@ -16,19 +18,20 @@ void execute_for_merge(Dispatcher& dispatcher, const Store& store, const Call& c
   ByteBuffer plain;
   ReplyWriter plain_writer(plain, reply.version());
   dispatcher.execute(unstamped, plain_writer, {});
-  const auto halves = split_aggregate(plain.view());
-  if (!halves || halves->size() != 2) return reply.raw(plain.view());  // The reply is an error.
-  const auto keys = split_aggregate((*halves)[1]);
-  INVARIANT(keys.ok());
+  FlatReader page(plain.view());
+  if (page.array() != 2U) return reply.raw(plain.view());  // The reply is an error.
+  const auto cursor = page.bulk();
+  const auto keys = page.array();
+  INVARIANT(cursor && keys);
   reply.array(2);
-  reply.raw((*halves)[0]);
-  reply.array(keys->size() * 2);
-  for (const std::string_view raw : *keys) {
-    const auto key = decode_reply(raw);
-    INVARIANT(key.ok());
+  reply.raw(cursor->raw);
+  reply.array(*keys * 2);
+  for (std::uint64_t i = 0; i < *keys; ++i) {
+    const auto key = page.bulk();
+    INVARIANT(key);
     const HashedKey hashed = store.hash(key->text, call.database);
     const ScanPosition position = ScanPosition::of(hashed.slot.value, hashed.order);
-    reply.raw(raw);
+    reply.raw(key->raw);
     reply.integer(static_cast<std::int64_t>(position.cursor(call.database)));
   }
 }
