@@ -74,12 +74,16 @@ void StreamHub::flush_all() {
   // What a flush triggers (on_drained, and commands that run then) is flushed in the next turn, so that one
   // stream cannot hold the loop.
   flushing_.swap(urgent_);
+  const bool clients_wait =
+      fan_out_.has_subscribers() && fan_out_.keeps_waiting(!gathered_.empty(), loop_.now());
   if (!gathered_.empty() && !gathering_.keeps_waiting(loop_.turn_time(), loop_.now())) {
     flushing_.insert(flushing_.end(), gathered_.begin(), gathered_.end());
     gathered_.clear();
   }
-  flushing_.insert(flushing_.end(), dirty_.begin(), dirty_.end());
-  dirty_.clear();
+  if (!clients_wait) {
+    flushing_.insert(flushing_.end(), dirty_.begin(), dirty_.end());
+    dirty_.clear();
+  }
   for (std::size_t i = 0; i < flushing_.size(); ++i) {
     if (flushing_[i] == nullptr) continue;
     flushing_[i]->flush_now();

@@ -14,6 +14,7 @@
 #include "common/loop/loop.h"
 #include "common/loop/process_resources.h"
 #include "common/net/busy_signals.h"
+#include "common/net/fan_out_gathering.h"
 #include "common/net/handshake_queue.h"
 #include "common/net/link_gathering.h"
 #include "common/net/resolver.h"
@@ -74,7 +75,11 @@ class StreamHub {
   void schedule_flush(StreamCore& core, bool to_server) { (to_server ? urgent_ : dirty_).push_back(&core); }
   // The same for a link with commands, when LinkGathering allows it.
   void schedule_gathered_flush(StreamCore& core) { gathered_.push_back(&core); }
-  void record_read() { gathering_.record_read(); }
+  void record_read(bool is_of_link) {
+    gathering_.record_read();
+    if (is_of_link) fan_out_.record_link_read();
+  }
+  void record_subscriber() { fan_out_.record_subscriber(); }
   // Calls core.resume_turn() at the end of this turn.
   void schedule_resume(StreamCore& core) { resting_.push_back(&core); }
   // From any thread: closes the streams that BufferMemory has chosen, in the next turn.
@@ -96,6 +101,7 @@ class StreamHub {
   ByteBuffer scratch_;
   std::uint64_t turn_ = 0;
   LinkGathering gathering_;
+  FanOutGathering fan_out_;
   NetworkFigures figures_;
   std::unordered_set<StreamCore*> cores_;
   std::uint64_t own_ca_ = 0;  // see TlsContext

@@ -165,7 +165,7 @@ void StreamCore::on_read(uv_stream_t* socket, ssize_t got, const uv_buf_t* buffe
 
 // A stream that has had its share of the turn rests until its end.
 void StreamCore::note_read(std::size_t bytes) {
-  hub_.record_read();
+  hub_.record_read(is_link());
   if (turn_ != hub_.turn()) {
     turn_ = hub_.turn();
     turn_bytes_ = 0;

@@ -51,6 +51,7 @@ void StreamCore::send_early() {
 }
 
 bool StreamCore::send_shared(std::span<const std::string_view> pieces) {
+  if (!dirty_ && !is_link()) hub_.record_subscriber();
   send_early();
   if (state_ == State::kClosed) return true;
   const auto is_shared = [](std::string_view piece) { return piece.size() >= limits::kCountedStepBytes; };
