@@ -277,10 +277,21 @@ void ChannelRegistry::on_ownership_changed() {
   }));
 }
 
+bool ChannelRegistry::has_new_channels() const {
+  return shard_.leads() &&
+         (!was_leader_ || served_since_version_ != shard_.placement().ownership().changed_at());
+}
+
+// One read from a link can bring a topology and a PUBLISH, which then runs before the deferred check.
+MonoTime ChannelRegistry::settled_at() const {
+  if (is_ownership_check_scheduled_ && has_new_channels())
+    return world_.clock.turn_time() + limits::kListenersReturn;
+  return settled_at_;
+}
+
 void ChannelRegistry::return_unserved_subscriptions() {
   const bool leads = shard_.leads();
-  const bool is_new =
-      leads && (!was_leader_ || served_since_version_ != shard_.placement().ownership().changed_at());
+  const bool is_new = has_new_channels();
   was_leader_ = leads;
   served_since_version_ = shard_.placement().ownership().changed_at();
   if (is_new) settled_at_ = world_.clock.turn_time() + limits::kListenersReturn;

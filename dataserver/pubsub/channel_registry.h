@@ -49,7 +49,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // After a change of leader or slots, the subscribers have to register at this server again. Returns the
   // time by which they should have done so. Hold PUBLISH and PUBSUB back until then, or they would miss
   // subscribers.
-  MonoTime settled_at() const { return settled_at_; }
+  MonoTime settled_at() const;
   // Returns true if no subscription matches the channel, and none is about to be registered again after a
   // change of leader or slots.
   bool has_no_receiver(const ChannelName& name) const;
@@ -121,6 +121,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
             ReplyWriter& reply) const;
   // Sends back the subscriptions that this server no longer serves, so that they are registered at the right
   // server.
+  // Returns true if this server has become the leader, or its slots have changed, since the last call of
+  // return_unserved_subscriptions().
+  bool has_new_channels() const;
   void return_unserved_subscriptions();
   // Calls `on_prefix_subscribers` or `on_monitors`, if `kind` is one of those two kinds.
   void report_subscribers(ChannelKind kind) const;
