@@ -217,6 +217,7 @@ class DataServer::Impl final : private AcceptHandler,
     process_.copy = archive_.progress();
     process_.usage.sample(*options_.probe, options_.process_memory, world_.clock.turn_time());
     process_.usage.set_copied(coordinator_.large_copy());
+    process_.usage.set_locking_script(coordinator_.locking_script());
     if (const ShardBackups* backups = shard_.backups())
       process_.usage.set_backup_failure(backups->state().failure);
     if (events_ != nullptr) events_->tick();
@@ -224,6 +225,7 @@ class DataServer::Impl final : private AcceptHandler,
     shard_.placement().log_topology(shard_.identity());
     control_.tick();
     forwarder_.on_members_changed();
+    forwarder_.pass_on_cluster_hosts();
     std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
     for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->report_held();
     if (joiner_ != nullptr) joiner_->tick();

@@ -179,12 +179,21 @@ groups:
           description: "`ringhold status --check` names the tenant. Have it delete keys, or give it more memory or an eviction policy with `ringhold tenant set`."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#tenants
 
+      - alert: RingholdScriptLocksAllKeys
+        expr: max by (job, script) (ringhold_script_locks_all_keys) > 0
+        for: 6m
+        labels: {severity: warning}
+        annotations:
+          summary: The script {{ $labels.script }} uses keys that it has not declared, and so keeps all of database 0 locked for much of the time.
+          description: "`ringhold status` shows the line for servers.json that keeps database 0 on one shard. Or move the script's program to a database from 1 to 15."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/databases#the-lock-on-all-keys
+
       - alert: RingholdLargeKeyCopied
         expr: max by (job, shard) (ringhold_copied_key_bytes) > 0
         for: 6m
         labels: {severity: warning}
         annotations:
-          summary: Commands on keys of several slots copy a large key each time, at shard {{ $labels.shard }}. They get slower as it grows, and fail at 64 MB.
+          summary: Commands on keys of several slots copy a large key each time, at shard {{ $labels.shard }}. They get slower as it grows, and fail at 160 MB.
           description: "`ringhold status` names the key. Give the keys of these commands or scripts one hash tag, or move their program to a database from 1 to 15."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/databases#keys-of-several-shards
 

@@ -46,6 +46,8 @@ struct ProxyOptions {
   std::uint32_t conns = 10;  // connections per data server, distributed over the workers
   std::chrono::milliseconds spare_links_within{2000};  // see ShardUpstream
   std::chrono::milliseconds deadline{2000};
+  std::uint32_t ordered_pipeline = limits::kOrderedPipelineDefault;  // UINT32_MAX: all
+
   std::uint32_t connections_max = limits::kConnectionsMax;
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;
   std::uint64_t first_client_id = 1;  // see draw_first_client_id

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <optional>
+
 #include "cluster/topology/server_address.h"
 #include "common/base/text.h"
 #include "common/loop/system_rng.h"
@@ -22,6 +24,12 @@ Result<void> check_sentinel(const ProxyFlags& flags) {
   if (sentinel.name.find_first_of(" \t\r\n,") != std::string::npos)
     return Error{"--sentinel-name must be one word, without commas"};
   return {};
+}
+
+std::optional<std::uint32_t> parse_ordered_pipeline(std::string_view text) {
+  const std::optional<std::uint64_t> count = text == "all" ? UINT32_MAX : parse_uint64(text);
+  return count && *count >= 1 && *count <= UINT32_MAX ? std::optional(static_cast<std::uint32_t>(*count))
+                                                      : std::nullopt;
 }
 
 Result<void> read_sentinel_peers(ProxyFlags& flags) {
@@ -51,6 +59,9 @@ void declare(CommandLine& line, ProxyFlags& flags) {
             IfEmpty::kWarn);
   line.text("servers", flags.servers, "The file that lists the data servers; it is reloaded when it changes");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
+  line.text("ordered-pipeline", flags.ordered_pipeline,
+            "Up to how many unanswered commands of a connection take effect in their order on all shards, or "
+            "`all`");
   line.text("stop-delay", flags.stop_delay,
             "How long to keep serving after SIGTERM. The proxy reports that it is not ready, so that a load "
             "balancer can move clients away");
@@ -59,6 +70,9 @@ void declare(CommandLine& line, ProxyFlags& flags) {
 Result<void> complete(ProxyFlags& flags) {
   if (Result<void> good = check_sentinel(flags); !good) return good;
   if (Result<void> read = read_sentinel_peers(flags); !read) return read;
+  if (!parse_ordered_pipeline(flags.ordered_pipeline))
+    return Error{
+        fmt::format("--ordered-pipeline {}: expected a number from 1 on, or `all`", flags.ordered_pipeline)};
   if (const auto delay = parse_duration(flags.stop_delay); !delay)
     return Error{fmt::format("--stop-delay {}: {}", flags.stop_delay, delay.error().message)};
   return {};
@@ -74,6 +88,8 @@ ProxyOptions proxy_options_from(const ServerFlags& server, const ProxyFlags& fla
   options.stop_delay = *parse_duration(flags.stop_delay);
   options.servers_file = flags.servers;
   options.conns = flags.conns;
+  options.ordered_pipeline =
+      parse_ordered_pipeline(flags.ordered_pipeline).value_or(options.ordered_pipeline);
   options.deadline = server.deadline;
   options.connections_per_address_max = server.connections_per_address_max;
   SystemRng rng;

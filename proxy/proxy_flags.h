@@ -20,6 +20,7 @@ struct ProxyFlags {
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
   std::string stop_delay = "0s";
+  std::string ordered_pipeline = std::to_string(limits::kOrderedPipelineDefault);
 };
 
 void declare(CommandLine& line, ProxyFlags& flags);
@@ -27,7 +28,8 @@ void declare(CommandLine& line, ProxyFlags& flags);
 // need --sentinel, and the second holds the rest.
 inline constexpr std::string_view kSentinelFlagNames =
     "sentinel-name sentinel-master sentinel-replica sentinel-peers";
-inline constexpr std::string_view kProxyFlagNames = "one-redis sentinel servers conns stop-delay";
+inline constexpr std::string_view kProxyFlagNames =
+    "one-redis sentinel servers conns ordered-pipeline stop-delay";
 
 // Checks combinations of flags, and reads --sentinel-peers. Errors are usage errors.
 Result<void> complete(ProxyFlags& flags);

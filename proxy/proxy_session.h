@@ -32,6 +32,7 @@ class ProxySession final : public RespSession {
   bool overloaded() const override { return cluster_.overloaded(); }
   bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
+  void prepare(std::span<const Args> requests) override { cluster_.look_ahead(requests); }
   void on_gone() override { cluster_.close(); }
   void on_rights_lost() override { cluster_.on_rights_lost(); }
   Refusals refusals() const;

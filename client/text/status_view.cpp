@@ -306,9 +306,9 @@ std::string job_text(const Json& job, const StatusStyle& style) {
 
 // Lists the warnings that no other part of the output shows.
 std::string warnings_text(const Json& status, const StatusStyle& style) {
-  constexpr std::string_view kKinds[] = {"directory",   "disk",       "draining", "zone",   "replicas",
-                                         "behind",      "users",      "quota",    "copies", "wait",
-                                         "leader-zone", "shard-down", "quorum",   "leaving"};
+  constexpr std::string_view kKinds[] = {"directory",   "disk",       "draining", "zone",    "replicas",
+                                         "behind",      "users",      "quota",    "copies",  "wait",
+                                         "leader-zone", "shard-down", "quorum",   "leaving", "locks"};
   std::string text;
   for (const Json& warning : list_of(status, "warnings")) {
     if (std::find(std::begin(kKinds), std::end(kKinds), text_of(warning, "kind")) == std::end(kKinds))

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
+#include <string_view>
 #include <utility>
 
 #include "cluster/admin/cluster_warnings.h"
@@ -41,6 +43,20 @@ void write_use(MetricsWriter& out, const ClusterStatus& status, std::string_view
   });
 }
 
+void write_locking_scripts(MetricsWriter& out, const ClusterStatus& status) {
+  std::set<std::string_view> scripts;
+  for (const ShardStatus& shard : status.shards) {
+    for (const ReplicaStatus& replica : shard.replicas) {
+      if (replica.usage && !replica.usage->process.locking_script.empty())
+        scripts.insert(replica.usage->process.locking_script);
+    }
+  }
+  if (scripts.empty()) return;
+  out.family("ringhold_script_locks_all_keys", Kind::kGauge,
+             "1 for a script that locks all keys of database 0 for more than a tenth of the time.");
+  for (const std::string_view script : scripts) out.sample({{"script", script}}, 1);
+}
+
 void write_copied_keys(MetricsWriter& out, const ClusterStatus& status) {
   bool has_family = false;
   for (const ShardStatus& shard : status.shards) {
@@ -74,6 +90,7 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
   out.family("ringhold_leader_zone_warnings", Kind::kGauge, "Warnings of the status about --leader-zones.")
       .sample(static_cast<double>(leader_zone_warnings(status.shards).size()));
   write_copied_keys(out, status);
+  write_locking_scripts(out, status);
   out.family("ringhold_slots_to_move", Kind::kGauge, "Slots that are still to be moved to another shard.")
       .sample(slots_in(status.moves));
   write_shards(out, status, "ringhold_shard_keys", Kind::kGauge, "Keys of the shard.",

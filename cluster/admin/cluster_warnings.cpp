@@ -84,6 +84,12 @@ void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, War
   if (replica.usage && replica.usage->process.copied.bytes > 0)
     out.push_back(
         {"copies", fmt::format("shard {}: {}", shard.name, replica.usage->process.copied.warning())});
+  if (replica.usage && !replica.usage->process.locking_script.empty())
+    out.push_back(
+        {"locks",
+         fmt::format(
+             R"(the script {} uses keys that it has not declared, and so locks all of database 0 for more than a tenth of the time: add "databases": [0] to shard {} in servers.json)",
+             replica.usage->process.locking_script, shard.name)});
   if (replica.disk_free_bytes < replica.disk_size_bytes / 10)
     warn("disk", fmt::format("has only {}% of its disk left",
                              100 * replica.disk_free_bytes / replica.disk_size_bytes));

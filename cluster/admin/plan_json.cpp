@@ -41,7 +41,7 @@ PlanJson plan_document(const MemoryForecast& forecast) {
   std::vector<std::string> warnings = plan_warnings(forecast);
   if (!forecast.shard_with_undeclared_keys.empty()) {
     warnings.push_back(fmt::format(
-        R"(scripts have used undeclared keys of database 0 within the last day, and will fail while it is on several shards, also during a move: )"
+        R"(scripts have used undeclared keys of database 0 within the last day, and will lock all its keys for each call while it is on several shards: )"
         R"(add "databases": [0] to shard '{}' to keep it there)",
         forecast.shard_with_undeclared_keys));
   }

@@ -296,9 +296,10 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   write_contents(writer, message);
   write_memory_sizes(writer, message);
   if (message.cache) write_cache(writer, *message.cache);
-  if (message.members.empty()) return;
+  if (message.members.empty() && message.usage->locking_script.empty()) return;
   if (!message.cache) writer.u8(0);
   write_members(writer, message.members);
+  if (!message.usage->locking_script.empty()) writer.bytes(message.usage->locking_script);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -362,6 +363,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.cache = in.left() > 0 ? read_cache(in) : std::nullopt;
   message.members.clear();
   if (in.left() > 0 && !read_members(in, message.members)) return false;
+  if (in.left() > 0 && message.usage) message.usage->locking_script = in.bytes();
   return in.ok();
 }
 

@@ -31,8 +31,8 @@ struct Backlog {
   std::size_t outstanding = 0;
   // The number of requests that wait for a connection or for the first topology.
   std::size_t parked = 0;
-  // The number of running OutcomeChecks, each of which asks a shard whether it has executed a write.
-  std::size_t outcome_checks = 0;
+  // The number of reads across shards that take no locks, with their parts.
+  std::size_t marked_reads = 0;
   // The total size of the arguments of all requests.
   std::size_t argument_bytes = 0;
   // The value of RouteState::changes when the outstanding requests were sent. A different value there means
@@ -41,6 +41,8 @@ struct Backlog {
   // True if a chain has been sent since the sender last had no outstanding request. In a chain, the shard
   // executes each command only if it has stored the reply to the previous command (rule 5 of order.h).
   bool has_sent_chain = false;
+  // True unless the client has had too many unanswered commands since it was last idle (rule 8 of order.h).
+  bool is_short = true;
   bool is_routing = false;  // True while requests are being routed further up the call stack.
 
   bool has_chain() const { return has_sent_chain && outstanding > 0; }
@@ -59,7 +61,8 @@ struct Backlog {
     ++requests;
     argument_bytes += request.arguments.size();
     if (request.has_reads()) ++reads;
-    if (is_barrier(*request.row)) ++barriers;
+    if (request.is_barrier()) ++barriers;
+    if (request.is_marked_read()) ++marked_reads;
   }
   void remove(UpstreamRequest& request) {
     move(request, RequestPlace::kNew);
@@ -68,7 +71,18 @@ struct Backlog {
     --requests;
     argument_bytes -= request.arguments.size();
     if (request.has_reads()) --reads;
-    if (is_barrier(*request.row)) --barriers;
+    if (request.is_barrier()) --barriers;
+    if (request.is_marked_read()) --marked_reads;
+  }
+
+  // Calls `change`, which may change the request's row, arguments and target.
+  template <typename Change>
+  void update(UpstreamRequest& request, const Change& change) {
+    const RequestPlace place = request.place;
+    remove(request);
+    change();
+    add(request);
+    move(request, place);
   }
   [[gnu::always_inline]] void move(UpstreamRequest& request, RequestPlace to) {
     if (request.is_outstanding()) --outstanding;

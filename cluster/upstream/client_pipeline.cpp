@@ -71,12 +71,24 @@ template <typename Append>
 // A command's deadline runs while it waits for a route, but not while it waits for earlier commands. The wait
 // for earlier commands is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
+  if (backlog_.is_short && !request.is_alone()) count_unanswered();
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                          request.may_begin_run && may_overtake_messages_now()};
   command.may_overtake_message = may_have_pending_publish_ && may_overtake_message(request);
   if (batches_left_to_collect_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
+}
+
+// Replies reach the client in their order, so it waits for all commands from the oldest unanswered one on.
+[[gnu::noinline]] void ClientPipeline::count_unanswered() {
+  const std::uint32_t limit = router_.ordered_pipeline();
+  if (next_order_ <= limit) return;
+  backlog_.is_short = !backlog_.any_of([this, limit](const UpstreamRequest& other) {
+    const auto unanswered = std::ranges::find(other.run.commands(), false, &RunCommand::is_answered);
+    return next_order_ - (unanswered != other.run.commands().end() ? unanswered->order : other.origin.order) >
+           limit;
+  });
 }
 
 [[gnu::noinline]] bool ClientPipeline::may_overtake_message(const UpstreamRequest& request) {
@@ -140,7 +152,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   const Order::Verdict verdict = Order(backlog_, route_, wave_).judge(command);
   if (verdict == Order::Verdict::kSend || verdict == Order::Verdict::kSendInChain) {
     if (!fail_if_forbidden(request)) send(request, verdict == Order::Verdict::kSendInChain);
-    if (backlog_.outcome_checks > 0) wave_->has_ended = true;
+
     return;
   }
   // A PUBLISH or a list push that only waits for earlier writes does not fail as overdue. It holds up no
@@ -223,7 +235,8 @@ std::vector<bool> ClientPipeline::choose_reads_with_stored_reply(std::span<Upstr
                                                                  bool stores_multi_slot_replies) const {
   std::vector<bool> is_kept(requests.size());
   SlotMask later({route_.has_one_owner});
-  for (std::size_t i = requests.size(); i-- > 0 && !requests[i]->is_in_doubt();) {
+  for (std::size_t end = requests.size(); end > 0 && !requests[end - 1]->is_in_doubt(); --end) {
+    const std::size_t i = end - 1;
     const UpstreamRequest& request = *requests[i];
     if (request.row->is_read_only()) {
       const bool is_wanted =
@@ -243,8 +256,7 @@ std::vector<bool> ClientPipeline::choose_reads_with_stored_reply(std::span<Upstr
 
 bool ClientPipeline::may_be_chained(const UpstreamRequest& request) const {
   if (!request.is_plain() || (request.is_stamped() && request.stamps == nullptr)) return false;
-  // A write whose slots now have several owners needs an OutcomeCheck, which sends its own command later and
-  // so cannot be chained.
+  // A WATCH whose slots now have several owners is split into commands with new stamps.
   if (request.is_in_doubt()) return !router_.has_several_owners(request);
   return !request.row->is_read_only() || router_.keeps_reads(request);
 }
@@ -297,6 +309,10 @@ bool Order::orders_pushes() {
 bool Order::orders_databases() {
   return !broken("write-overtakes-other-slot");
 }
+bool Order::orders_short_pipelines() {
+  return !broken("short-pipeline-overtakes");
+}
+
 bool Order::orders_reads() {
   return !broken("write-overtakes-read");
 }

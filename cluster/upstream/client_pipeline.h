@@ -27,6 +27,10 @@ class ClientPipeline final : public Sender {
   // another path to its shard then cannot overtake any command of this pipeline.
   bool settled() const { return order().is_settled(); }
 
+  // Returns true while the client's commands take effect in their order on all slots (rule 8 of order.h).
+  bool is_short() const { return backlog_.is_short; }
+  void set_short(bool is_short) { backlog_.is_short = is_short; }
+
  private:
   Order order() const { return {backlog_, route_}; }
   // Returns true if a new command on keys may be sent immediately, ahead of PUBLISH commands that are waiting
@@ -50,6 +54,8 @@ class ClientPipeline final : public Sender {
   // The result has one flag for each request.
   std::vector<bool> choose_reads_with_stored_reply(std::span<UpstreamRequest* const> requests,
                                                    bool stores_multi_slot_replies) const;
+  // Ends the order across slots if the client has too many unanswered commands.
+  void count_unanswered();
   // Returns true if the request can be part of a chain. The comment at the top of this file explains chains.
   bool may_be_chained(const UpstreamRequest& request) const;
   // Returns true if the request may publish a message while an earlier PUBLISH is in flight.

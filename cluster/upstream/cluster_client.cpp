@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
+#include "cluster/upstream/stream_read.h"
 #include "common/base/text.h"
 #include "common/command/effects.h"
 #include "common/command/script_names.h"
@@ -31,7 +33,8 @@ std::string_view command_name_in(std::string_view arguments) {
 // Equivalent to runs_scripts(row), but avoids looking up the row for every reply.
 bool has_run_scripts(std::string_view arguments) {
   const std::string_view name = command_name_in(arguments);
-  return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
+  return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts" ||
+         name == "atomic_all";
 }
 
 // Sends the client an invalidation for the keys that a command on several slots has read. The shards of those
@@ -60,6 +63,21 @@ void ClusterClient::make_pipeline() {
   pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
   pipeline_->set_on_sent([this] { replies_.resume(); });
   pipeline_->set_reserve([this](std::size_t bytes) { return replies_.reserve_held(bytes); });
+}
+
+// A transaction counts as one command, and CLIENT STAMP belongs to the next one.
+bool ClusterClient::is_long_pipeline(std::span<const Args> requests) const {
+  if (requests.size() <= router_.ordered_pipeline()) return false;
+  bool is_queued = client_.queued >= 0;
+  std::size_t commands = 0;
+  for (const Args args : requests) {
+    if (args.size() == 1)
+      is_queued = equals_ignore_case(args[0], "multi") || (is_queued && !equals_ignore_case(args[0], "exec"));
+    const bool counts =
+        !is_queued && !args.empty() && (args.size() < 5 || !equals_ignore_case(args[0], "client"));
+    if (counts && ++commands > router_.ordered_pipeline()) return true;
+  }
+  return false;
 }
 
 void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket) {
@@ -112,6 +130,8 @@ bool ClusterClient::try_spread_wait(const ClientCommand& command, Ticket ticket)
     refuse(
         fmt::format("ERR a command can choose among at most {} keys of several slots; give them one hash tag",
                     limits::kSpreadKeysMax));
+  } else if (!row.has(kBlocking) && row.group != CommandGroup::kStream && !router_.has_old_shard()) {
+    return false;
   } else if (!effects_of(row, command.args).is_valid) {
     // A stream ID is invalid. Only the shards can tell whether that or a key of the wrong type is the error
     // to report, so send the non-blocking form.
@@ -122,10 +142,26 @@ bool ClusterClient::try_spread_wait(const ClientCommand& command, Ticket ticket)
   } else if (const std::size_t bytes = keys->bytes() + keys->size() * limits::kUpstreamRequestBytes;
              bytes >= limits::kCountedStepBytes && !replies_.reserve_held(bytes)) {
     refuse(text_of_error(kNoBufferMemory));
+  } else if (row.id == CommandId::kXread && !router_.has_old_shard()) {
+    submit_stream_read(command, *keys, ticket);
   } else {
     begin_spread_wait(command, ticket);
   }
   return true;
+}
+
+void ClusterClient::submit_stream_read(const ClientCommand& command, const PerKeyCommands& streams,
+                                       Ticket ticket) {
+  std::deque<std::string> numbers;
+  const std::vector<std::string_view> args = transaction_of_stream_read(streams, numbers);
+  stream_reads_[ticket] = command.resp;
+  pipeline().submit({.row = command_row(CommandId::kTransactRo),
+                     .args = args,
+                     .resp = command.resp,
+                     .role = command.role,
+                     .tracking = command.tracking,
+                     .no_touch = command.no_touch},
+                    *this, ticket);
 }
 
 void ClusterClient::begin_spread_wait(const ClientCommand& command, Ticket ticket) {
@@ -202,6 +238,10 @@ void ClusterClient::on_reply(std::uint64_t tag, const TypedReply& reply, std::st
     invalidate_reads(router_.tracked_keys(), *find_command_row(args), args);
   }
   if (spread_wait_ != nullptr) spread_wait_->proceed();
+  if (!stream_reads_.empty()) {
+    if (const auto read = stream_reads_.extract(tag))
+      return replies_.complete(tag, merge_stream_reads(reply.bytes, read.mapped()));
+  }
   replies_.complete(tag, reply.bytes);
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/upstream/spread_wait.h"
 #include "cluster/upstream/wait_command.h"
 #include "common/base/guard.h"
+#include "common/command/offers.h"
 #include "common/session/reply_stream.h"
 
 namespace ringhold {
@@ -38,6 +39,16 @@ class ClusterClient : public Upstream, private ReplySink {
   // Submits an administrative command, which has no database. It goes to the owner of `slot` if that is set,
   // and otherwise to all shards.
   void submit_admin(const CommandRow& row, Args args, std::optional<Slot> slot, Ticket ticket);
+  // Must be called with the requests that the session is about to execute, so that the first commands of a long
+  // pipeline need not wait for each other. `is_idle` is false if the client has unanswered commands outside the
+  // pipeline.
+  void look_ahead(std::span<const Args> requests, bool is_idle = true) {
+    if (requests.size() > 1 && is_long_pipeline(requests)) return pipeline().set_short(false);
+    if (pipeline_ != nullptr && is_idle && pipeline_->idle()) pipeline_->set_short(true);
+  }
+  // Returns true while the client's commands have to take effect in their order on all slots.
+  bool is_short() const { return pipeline_ == nullptr || pipeline_->is_short(); }
+
   // These four functions forward to the functions of the same name in ClientPipeline.
   bool idle() const { return pipeline_ == nullptr || pipeline_->idle(); }
   bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
@@ -100,6 +111,8 @@ class ClusterClient : public Upstream, private ReplySink {
            row.id == CommandId::kEcho || row.id == CommandId::kSelect;
   }
   void make_pipeline();
+  bool is_long_pipeline(std::span<const Args> requests) const;
+  void submit_stream_read(const ClientCommand& command, const PerKeyCommands& streams, Ticket ticket);
   // Handles everything except plain single-key commands.
   void submit_general_command(const ClientCommand& command, Ticket ticket);
   // Starts or refuses a BLPOP, LMPOP, XREAD or similar command whose keys are in several slots. Returns false
@@ -131,6 +144,9 @@ class ClusterClient : public Upstream, private ReplySink {
   ScriptTexts* scripts_;  // The texts of the scripts that clients have sent. Null in a data server.
   // The transaction in flight for which changes_scripts() is true, if there is one.
   std::optional<Ticket> transaction_with_scripts_;
+  std::map<Ticket, RespVersion>
+      stream_reads_;  // The XREADs that were sent as transactions: see stream_read.h.
+
   std::unique_ptr<ReadOnlyFunctions> read_only_functions_;  // Null until an FCALL meets a pause.
   std::unique_ptr<ClientPipeline> pipeline_;
   // Sends the requests of `spread_wait_`. Created on first use.

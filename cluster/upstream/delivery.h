@@ -19,6 +19,7 @@ enum class RequestPlace : std::uint8_t {
   kParked,    // Waiting for its connection, or for the first topology.
   kInFlight,  // Written to a connection.
   kBlocked,   // Accepted by its shard, which answers when there is an element.
+  kInParts,   // A MarkedRead has sent requests in its place, which have the deadlines.
 };
 
 struct Delivery {
@@ -56,6 +57,14 @@ struct Delivery {
   // True if a blocking write was retried on another link than `lost_link`. The server then has not dropped the
   // broken connection, which may still deliver a copy.
   bool has_stray_copy = false;
+  // How many times a MarkedRead has found changes.
+  std::uint8_t failed_reads = 0;
+  // True for a read across shards that has been executed before, and is executed again.
+  bool is_read_again = false;
+  // True for a read across shards that must not be answered before the earlier reads of its keys.
+  bool follows_reads = false;
+  // True for a read across shards if an earlier read of its keys was executed again after it had left.
+  bool is_overtaken_read = false;
 
   // Records that the reply to a pop or move may have been lost, and estimates how long the shard still stores
   // that reply. The shard may have popped the element as early as the moment when the link fell silent.

@@ -16,8 +16,11 @@ std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& co
       !key_positions(*command.row, command.args, keys) || keys.empty() ||
       keys.size() > limits::kHotSlotKeysMax)
     return std::nullopt;
-  const bool needs_log = topology.owner(slot_of(command.args[keys.front()])).is_durable();
+  const auto durable = std::ranges::find_if(
+      keys, [&](std::uint32_t at) { return topology.owner(slot_of(command.args[at])).is_durable(); });
+  const bool needs_log = durable != keys.end();
   std::optional<std::string_view> chosen;
+  if (needs_log && durable != keys.begin()) chosen = command.args[*durable];
   std::size_t chosen_shard = SIZE_MAX;
   for (const std::uint32_t key_position : keys) {
     const Slot slot = slot_of(command.args[key_position]);

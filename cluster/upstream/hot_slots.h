@@ -18,7 +18,7 @@ class HotSlots {
   // Records the slots of a transaction across shards, and chooses the key whose shard should coordinate the
   // transaction. The candidates are the keys in slots that many clients use. The candidate whose shard comes
   // first in the topology wins. Returns nullopt if there is no candidate. The caller then uses the command's
-  // first key.
+  // first key. But a cache does not coordinate a transaction that has a durable shard.
   std::optional<std::string_view> choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                   const Topology& topology, MonoTime now);
 

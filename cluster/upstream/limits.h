@@ -37,6 +37,12 @@ inline constexpr int kGatheredWaves = 4;
 // command ahead of it has been unanswered for --deadline divided by this number. A healthy shard answers
 // sooner than that.
 inline constexpr int kOverdueDeadlineDivisor = 4;
+// A read across shards takes locks after it has found changes so many times.
+inline constexpr int kMarkedReadsMax = 2;
+
+// Each event loop remembers for so many scripts whether they need all keys. Each takes about 40 bytes.
+inline constexpr std::size_t kScriptScopesMax = 20'000;
+
 // The smallest SendWindow. With ten links, commands that take 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
 // The initial size of a SendWindow, in commands. It is small, because clients move from a congested link to

@@ -55,7 +55,8 @@ NextStep count_retry(Delivery& delivery, const RequestFacts& facts, NextStep how
   if (delivery.is_client_gone) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
   if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, facts))
     return give_up(delivery, facts);
-  if (facts.place == RequestPlace::kBlocked) restart_clock(delivery, facts);
+  if (facts.place == RequestPlace::kBlocked || facts.place == RequestPlace::kInParts)
+    restart_clock(delivery, facts);
   return how;
 }
 
@@ -219,11 +220,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
     case DeliveryEvent::kRetryDue:
       return std::exchange(delivery.was_late, false) && facts.was_overtaken ? give_up(delivery, facts)
                                                                             : NextStep::kContinue;
-    case DeliveryEvent::kSeveralOwners:
-      // If the command were split by shard, the router would give new stamps to the pieces, so they could be
-      // executed twice. A client's stamp is shared by all pieces.
-      return delivery.may_have_run && facts.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
-                                                                         : NextStep::kSplit;
+
     case DeliveryEvent::kSuspectScript:
       // Reply with UNCERTAIN even for a read-only script, because clients would retry after CLUSTERDOWN.
       return NextStep::kFailUnknown;

@@ -26,8 +26,8 @@ enum class DeliveryEvent : std::uint8_t {
   kGoodbye,   // The server closed in an orderly way, and has answered everything that it executed.
   kLinkLost,  // The request may or may not have been executed.
   // --- The request is about to be sent. ---
-  kRetryDue,       // The request is being retried after kTooLate.
-  kSeveralOwners,  // The request's keys belong to several shards.
+  kRetryDue,  // The request is being retried after kTooLate.
+
   kShardGone,      // The request's shard has left the cluster, or has joined a cluster.
   kUnreachable,    // The shard's release is too old, or the shard has been down for a whole deadline.
   kSuspectScript,  // The script may have stopped a leader. See ScriptAttempts.
@@ -45,9 +45,8 @@ enum class NextStep : std::uint8_t {
   kRetry,         // Retry at the current owner. The request keeps its stamp if it may have run.
   kRetryWithNewStamp,  // Retry with a new stamp, because a stamp's deadline is fixed.
   kStartOver,          // Queue the request like a new command.
-  kSplit,              // Split the command by key, and send each owner its keys.
-  kAskOutcome,         // Ask the previous shard whether it executed the request. See OutcomeCheck.
-  kPassError,          // Give the event's error to the client.
+
+  kPassError,  // Give the event's error to the client.
   kReplyNil,
   kFailNotExecuted,  // Reply with CLUSTERDOWN.
   kFailUnknown,      // Reply with UNCERTAIN.
@@ -78,7 +77,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
 // Returns true if the command may be sent again even though it has no stamp.
 bool is_repeatable(const CommandRow& row);
 inline bool has_deadline(const Delivery& delivery, RequestPlace place) {
-  return place != RequestPlace::kBlocked || delivery.is_ending;
+  return place != RequestPlace::kInParts && (place != RequestPlace::kBlocked || delivery.is_ending);
 }
 
 }  // namespace ringhold

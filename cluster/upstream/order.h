@@ -2,7 +2,7 @@
 // nothing. Order::judge() is asked about every new command, about every command that would share a frame with
 // others (a run), and about every held command when it is released.
 //
-// A client's commands on one slot take effect in the order in which the client sent them. An unsharded
+// A client's commands on one key or hash tag take effect in the order in which the client sent them. An unsharded
 // database counts as one slot in all these rules, and so does database 0 while one shard owns all its slots. The commands share one link to each shard, so most can be
 // sent immediately. But any command may come back for a retry (next_step.cpp), and no later command must have
 // overtaken it by then. So a command is held in these cases:
@@ -13,7 +13,7 @@
 // 2. An earlier command is held. Held commands are sent together, in a wave, up to the first command that
 //    must still wait.
 // 3. The command conflicts with an earlier command, and one of the two is a barrier. A barrier is a command
-//    that uses more than one link.
+//    that uses more than one link, or the first call of a script, which may turn out to need all keys.
 // 4. The command is a PUBLISH, and an earlier write is unanswered. A subscriber must be able to read that
 //    write. The message is set aside, and later commands on keys overtake it. But a script or transaction
 //    that may publish (kMayPublish) waits until the message is answered, because its own messages take
@@ -27,6 +27,8 @@
 // 7. The command is a push (kPush), and an earlier write to another slot is unanswered. The worker that
 //    takes the element must be able to read that write. The push is set aside like a message, and so are the
 //    later commands on its slot. Commands on other slots overtake them.
+// 8. The client has only a few unanswered commands, and an earlier one is on another slot. So the commands of
+//    a short pipeline take effect in their order, whatever their keys.
 #pragma once
 
 #include "cluster/upstream/backlog.h"
@@ -74,6 +76,8 @@ class Order {
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
     if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // Rules 1 and 2.
     if (waits_for_barrier(command)) return Verdict::kHold;                               // Rule 3.
+    if (backlog_.is_short && waits_for_other_slot(command)) return Verdict::kHold;       // Rule 8.
+
     // Rule 4: a PUBLISH waits for earlier writes, and for earlier PUBLISH commands.
     const bool follows_message = wave_ != nullptr ? wave_->has_held_message : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
@@ -104,8 +108,7 @@ class Order {
   // Returns true if no command waits for a retry, and no leader or slot has changed under a command in
   // flight.
   bool is_route_settled() const {
-    return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
-           (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
+    return backlog_.retries == 0 && (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
   }
   // Returns true if exactly `held` commands wait in the queue, and the router does not expect to retry any
   // other command of the client.
@@ -122,11 +125,15 @@ class Order {
   static bool orders_reads();
   static bool orders_pushes();
   static bool orders_databases();
+  static bool orders_short_pipelines();
 
   // Returns true if the command conflicts with an earlier command, and one of the two uses several links
   // (rule 3).
   bool waits_for_barrier(const Command& command) const {
-    return backlog_.barriers > 0 && has_barriers() && backlog_.any_of([&](const UpstreamRequest& other) {
+    if (backlog_.barriers == 0 || !has_barriers()) return false;
+    const bool are_all_marked = backlog_.marked_reads == backlog_.requests && command.request != nullptr &&
+                                !command.request->delivery.follows_reads;
+    return !are_all_marked && backlog_.any_of([&](const UpstreamRequest& other) {
       return other.origin.order < command.order && other.place != RequestPlace::kBlocked &&
              conflicts(other, command);
     });
@@ -138,18 +145,44 @@ class Order {
 
  private:
   // A command for all shards conflicts with every other command, unless both only read. A transaction across
-  // shards conflicts with the commands on its slots.
+  // shards conflicts with the commands on its keys. Marked reads do not wait for each other: see MarkedRead.
   bool conflicts(const UpstreamRequest& earlier, const Command& later) const {
     if (later.row.passes_scripts() && runs_scripts(*earlier.row)) return false;  // SCRIPT KILL
+    if (earlier.target.is_first_run) return true;
+    const UpstreamRequest* request = later.request;
+    if (request != nullptr && earlier.is_marked_read() && request->is_marked_read() &&
+        !request->delivery.follows_reads)
+      return false;
     // is_read_only() would be wrong here: it includes SCRIPT LOAD, which can be repeated but does change
     // state.
     const bool both_read =
         later.row.has(kReadOnly) && earlier.row->has(kReadOnly) && !earlier.run.has_writes();
     if (!both_read && (later.row.routing == Routing::kScatter || earlier.row->routing == Routing::kScatter))
       return true;
-    return (is_atomic(later.row) || is_atomic(*earlier.row)) && orders_transactions() &&
-           (share_unsharded_database(earlier, later) ||
-            earlier.uses_any_of(later.slots(), /*only_reads=*/false));
+    if ((!is_atomic(later.row) && !is_atomic(*earlier.row)) || !orders_transactions()) return false;
+    if (share_unsharded_database(earlier, later)) return true;
+    return request == nullptr || earlier.is_run() ? earlier.uses_any_of(later.slots(), /*only_reads=*/false)
+                                                  : earlier.shares_keys_with(*request);
+  }
+
+  // Returns true if an earlier command is unanswered, and the two are not on one slot (rule 8). The commands of
+  // the transfer tools and of administrators name their shards, and take no part.
+  bool waits_for_other_slot(const Command& command) const {
+    const auto takes_part = [](const CommandRow& row) {
+      return row.is_for_shards() && row.routing != Routing::kShard && !row.passes_scripts();
+    };
+    const OrderUnits units{route_.has_one_owner};
+    return backlog_.any_of([&](const UpstreamRequest& other) {
+      if (other.origin.order >= command.order || other.place == RequestPlace::kBlocked ||
+          !takes_part(command.row) || !takes_part(*other.row) || !orders_short_pipelines())
+        return false;
+      const std::optional<std::uint32_t> unit =
+          command.request != nullptr ? units.only_of(*command.request) : units.of(command.slot);
+      if (!other.is_run()) return !unit || units.only_of(other) != unit;
+      return std::ranges::any_of(other.run.commands(), [&](const RunCommand& one) {
+        return !one.is_answered && units.of(one.slot) != unit;
+      });
+    });
   }
 
   // Returns true if both commands are in one database, and that database counts as one slot.

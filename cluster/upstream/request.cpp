@@ -38,7 +38,8 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
 }
 
 [[gnu::noinline]] SlotSpan UpstreamRequest::slots() const {
-  if (row->routing == Routing::kScatter || (target.many_slots && row->keys.patterns)) return {};
+  if (row->routing == Routing::kScatter || target.locks_all_keys || (target.many_slots && row->keys.patterns))
+    return {};
   if (!target.many_slots) return {&target.slot, 1};
   if (several_slots.empty() && is_atomic(*row))
     several_slots = named_slots(*row, sink_arguments(arguments.view()));
@@ -68,6 +69,18 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   if (own.empty()) return true;
   return others.size() == 1 ? std::binary_search(own.begin(), own.end(), others.front())
                             : std::ranges::any_of(own, is_used);
+}
+
+bool UpstreamRequest::shares_keys_with(const UpstreamRequest& other) const {
+  if (!uses_any_of(other.slots(), /*only_reads=*/false)) return false;
+  // The order of the writes with a client's own stamps is checked by slot.
+  if (slots().empty() || other.slots().empty() || has_client_stamp() || other.has_client_stamp()) return true;
+  const auto names_of = [](const UpstreamRequest& request) {
+    const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+    return is_atomic(*request.row) ? named_locks(*request.row, args)
+                                   : awaited_locks(*request.row, args, request.context.database);
+  };
+  return overlap(names_of(*this), names_of(other));
 }
 
 std::chrono::milliseconds UpstreamRequest::time_after_late_attempt() const {

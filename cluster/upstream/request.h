@@ -16,7 +16,9 @@
 #include "common/base/stamp.h"
 #include "common/command/command_table.h"
 #include "common/command/envelopes.h"
+#include "common/command/key_reach.h"
 #include "common/command/lookup_error.h"
+#include "common/command/marked_reads.h"
 #include "common/command/scatter_traits.h"
 #include "common/resp/reply_writer.h"
 #include "common/session/outcome.h"
@@ -33,12 +35,6 @@ inline bool is_of_one_shard(const CommandRow& row, Database database) {
   return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions(row);
 }
 
-// Whether a command for all shards is about the keys of the selected database, and about nothing else.
-inline bool is_about_all_keys(const CommandRow& row) {
-  return row.id == CommandId::kKeys || row.id == CommandId::kScan || row.id == CommandId::kRandomkey ||
-         row.id == CommandId::kDbsize || row.id == CommandId::kFlushdb;
-}
-
 // Whether the command goes to the owner of its keys, and has one reply that does not wait for other clients.
 // Only such a command can be part of a chain.
 inline bool is_plain_on_keys(const CommandRow& row) {
@@ -53,7 +49,7 @@ inline bool is_barrier(const CommandRow& row) {
 // Whether a command on keys has to be sent in an ATOMIC, if these may be on different shards. `is_one_slot`:
 // of the row's own keys.
 inline bool needs_atomic(const CommandRow& row, std::span<const std::string_view> args, bool is_one_slot) {
-  if (!is_one_slot) return row.routing == Routing::kKeys && is_plain_on_keys(row);
+  if (!is_one_slot) return row.routing == Routing::kKeys && is_plain_on_keys(row) && !is_marked_read(row);
   return row.has(kInternal) && runs_scripts(row) && named_slots(row, args).size() > 1;
 }
 
@@ -115,6 +111,9 @@ struct RequestState {
   struct Target {
     Slot slot = {};  // of its first key
     bool many_slots = false;
+    bool locks_all_keys = false;   // an ATOMIC that reaches beyond the keys that it names
+    bool uses_marks = false;       // an ATOMIC that a MarkedRead tries first, or a part of that read
+    bool is_first_run = false;     // of a script that may turn out to need all keys
     bool is_part = false;          // of a command for all shards
     TopologyVersion version = {};  // says which slots such a part covers; none if that does not matter
   };
@@ -152,6 +151,7 @@ struct UpstreamRequest : RequestState {
   std::string shard;                        // if not empty, it goes there instead of to its slot's owner
   ByteBuffer arguments;                     // encode_arguments, for each command
   Run run;                                  // if there is one, the state is that of its first command
+  std::uint64_t scripts = 0;                // ScriptScopes::id_of, if it runs scripts
   mutable std::vector<Slot> several_slots;  // computed by slots(), when that is first needed
 
   // With thousands of requests under way, none stays in the processor's cache until it is needed again.
@@ -171,8 +171,15 @@ struct UpstreamRequest : RequestState {
   bool may_publish() const;
   bool is_plain() const { return is_plain_on_keys(*row) && shard.empty(); }
   bool is_queued() const { return place == RequestPlace::kHeld || place == RequestPlace::kRetry; }
-  bool has_left() const { return place == RequestPlace::kParked || place == RequestPlace::kInFlight; }
-  bool is_outstanding() const { return place == RequestPlace::kRouting || has_left(); }
+  bool is_at_link() const { return place == RequestPlace::kParked || place == RequestPlace::kInFlight; }
+  bool has_left() const { return is_at_link() || place == RequestPlace::kInParts; }
+  bool is_outstanding() const { return place == RequestPlace::kRouting || is_at_link(); }
+  bool is_barrier() const { return ringhold::is_barrier(*row) || target.is_first_run; }
+  // Whether it is a read across shards that takes no locks, or a part of one.
+  bool is_marked_read() const { return target.uses_marks && row->is_read_only(); }
+  bool has_client_stamp() const { return stamp.sharing == StampSharing::kSame && is_stamped(); }
+  // Whether the two may concern the same key or hash tag. Not for runs.
+  bool shares_keys_with(const UpstreamRequest& other) const;
   // The slots of its keys. Not for runs.
   SlotSpan slots() const;
   // Whether one of its unanswered commands, or reads, concerns one of these slots.

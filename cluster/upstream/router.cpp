@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "cluster/upstream/outcome_check.h"
+#include "cluster/upstream/marked_read.h"
 #include "cluster/upstream/scatter.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
@@ -55,6 +55,26 @@ bool Router::is_unsharded(Database database) const {
          (options_.has_all_keys && options_.has_all_keys());
 }
 
+bool Router::is_dead_cache(std::size_t shard) const {
+  return by_index_[shard] != nullptr && by_index_[shard]->is_down() &&
+         !topology()->shards[shard].is_durable();
+}
+
+bool Router::has_dead_cache() const {
+  for (std::size_t shard = 0; shard < by_index_.size(); ++shard) {
+    if (is_dead_cache(shard) && topology()->serves(topology()->shards[shard])) return true;
+  }
+  return false;
+}
+
+// A shard that has not reported its level yet is assumed to be new.
+bool Router::has_old_shard() const {
+  return std::ranges::any_of(by_index_, [](const ShardUpstream* upstream) {
+    return upstream != nullptr && upstream->level() >= kOldestPeerLevel &&
+           upstream->level() < kLevelOfKeyLocks;
+  });
+}
+
 void Router::connect_to_all() {
   if (!options_.lazy) return;
   options_.lazy = false;
@@ -96,6 +116,10 @@ void Router::sync_upstreams() {
   if (topology() == nullptr) return;
   route_.has_one_shard = topology()->shards.size() == 1;
   route_.has_one_owner = topology()->has_one_owner();
+  marks_.resize(topology()->shards.size());
+  owns_slots_.assign(topology()->shards.size(), false);
+  for (std::uint16_t slot = 0; slot < kSlotCount; ++slot)
+    owns_slots_[topology()->owner_index(Slot{slot})] = true;
   // Before the first topology, clients only wait.
   const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
@@ -132,13 +156,6 @@ Stamps& Router::stamps_for(const std::string& shard) {
   return had != stamps_.end() ? had->second : stamps_.emplace(shard, Stamps(random_session())).first->second;
 }
 
-const std::string& Router::shard_of(const Stamps& stamps) const {
-  const auto found = std::find_if(stamps_.begin(), stamps_.end(),
-                                  [&stamps](const auto& entry) { return &entry.second == &stamps; });
-  INVARIANT(found != stamps_.end());
-  return found->first;
-}
-
 ShardUpstream& Router::upstream_at(std::size_t index) {
   if (by_index_[index] == nullptr) {
     const Shard& shard = topology()->shards[index];
@@ -165,6 +182,8 @@ void RouterFigures::add(const RouterFigures& other) {
   expired += other.expired;
   uncertain += other.uncertain;
   lost_elements += other.lost_elements;
+  repeated_reads += other.repeated_reads;
+  locked_reads += other.locked_reads;
 }
 
 void UpstreamReport::add(const UpstreamReport& other) {
@@ -345,7 +364,12 @@ void Router::route(UpstreamRequest& request) {
   if (!topology()->has_owner(request.target.slot) ||
       !topology()->has_owner(Slot{static_cast<std::uint16_t>(first_slot(database))}))
     return fail(request, kNoPlace);
-  const bool scattered = request.row->routing == Routing::kScatter && !request.target.is_part;
+  const bool scattered = request.row->routing == Routing::kScatter && !request.target.is_part &&
+                         !request.origin.sender->wrap_if_on_all_keys(request);
+  if (request.target.uses_marks && is_atomic(*request.row)) [[unlikely]] {
+    if (MarkedRead::begin(request)) return;
+    request.origin.sender->backlog().update(request, [&request] { request.target.uses_marks = false; });
+  }
   const bool may_be_split = request.target.many_slots && request.row->routing == Routing::kSplit &&
                             !database.is_whole() && !route_.has_one_owner;
   if (scattered || may_be_split) {
@@ -356,8 +380,6 @@ void Router::route(UpstreamRequest& request) {
       Scatter::by_shard(*this, request, args);
     } else if (!has_several_owners(request)) {
       route_to_owner(request);
-    } else if (handle(request, DeliveryEvent::kSeveralOwners) == NextStep::kAskOutcome) {
-      OutcomeCheck::settle(*this, request, shard_of(*request.stamps));
     } else {
       Scatter::split(*this, request, args);
     }
@@ -365,6 +387,15 @@ void Router::route(UpstreamRequest& request) {
     return;
   }
   route_to_owner(request);
+}
+
+void Router::hold_again(UpstreamRequest& request) {
+  Sender& sender = *request.origin.sender;
+  request.delivery.is_paused = true;
+  request.delivery.deadline = world_.clock.turn_time() + options_.deadline;
+  watch_deadline(request);
+  sender.move(request, RequestPlace::kHeld);
+  sender.release_if_clear();
 }
 
 void Router::route_to_owner(UpstreamRequest& request) {

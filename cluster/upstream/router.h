@@ -20,6 +20,7 @@
 #include "cluster/upstream/lane_loads.h"
 #include "cluster/upstream/loss_log.h"
 #include "cluster/upstream/next_step.h"
+#include "cluster/upstream/script_scopes.h"
 #include "cluster/upstream/shard_upstream.h"
 #include "cluster/upstream/wakeup_receipts.h"
 #include "common/base/guard.h"
@@ -33,6 +34,9 @@ struct RouterFigures {
   std::uint64_t expired = 0;        // deadlines that passed
   std::uint64_t uncertain = 0;      // writes whose outcome is unknown
   std::uint64_t lost_elements = 0;  // blocking commands whose elements may be lost
+
+  std::uint64_t repeated_reads = 0;  // reads across shards that were tried again with marks
+  std::uint64_t locked_reads = 0;    // those that took locks in the end
 
   void add(const RouterFigures& other);
 };
@@ -86,6 +90,25 @@ class Router final : public ShardUpstreamHandler {
 
   LaneLoads& lanes() { return lanes_; }
   HotSlots& hot_slots() { return hot_slots_; }
+  ScriptScopes& script_scopes() { return script_scopes_; }
+  std::uint32_t ordered_pipeline() const { return options_.ordered_pipeline; }
+  // The newest mark that the shard with this index in the topology has given out: see MarkedRead. Any other
+  // mark only counts as a change.
+  const std::string& mark_of(std::size_t shard) const { return marks_[shard]; }
+  void set_mark(std::size_t shard, std::string_view mark) {
+    if (shard < marks_.size()) marks_[shard] = mark;
+  }
+  void count_repeated_read(bool takes_locks) {
+    ++(takes_locks ? figures_.locked_reads : figures_.repeated_reads);
+  }
+  bool owns_slots(std::size_t shard) const { return owns_slots_[shard]; }
+  bool is_dead_cache(std::size_t shard) const;
+  bool has_dead_cache() const;
+  // Whether a shard has reported a level below kLevelOfKeyLocks, as during an upgrade.
+  bool has_old_shard() const;
+  // Puts a request that has been answered without effect back into its sender's queue. It gets a new deadline.
+  void hold_again(UpstreamRequest& request);
+  void complete(UpstreamRequest& request, const TypedReply& reply);
   ScriptTexts* scripts() const { return options_.scripts; }
   UpstreamRequest& allocate();
   // For a command that joins a run. The pool is null if the slot has no owner, or no links to it exist.
@@ -170,10 +193,9 @@ class Router final : public ShardUpstreamHandler {
   CommandFailure explain(const UpstreamRequest& request, DeliveryEvent event, CommandFailure failure) const;
   // Takes the request from the pool, or the queue for a topology, that has it.
   void withdraw(UpstreamRequest& request);
-  void complete(UpstreamRequest& request, const TypedReply& reply);
   void record_if_timed_out(const UpstreamRequest& request, const TypedReply& reply) const;
   Stamps& stamps_for(const std::string& shard);
-  const std::string& shard_of(const Stamps& stamps) const;
+
   void release_retries();
   void invalidate_moved_keys();
 
@@ -211,6 +233,10 @@ class Router final : public ShardUpstreamHandler {
   std::vector<Sender*> to_release_soon_;  // null: it is gone
   LaneLoads lanes_;
   HotSlots hot_slots_;
+  ScriptScopes script_scopes_;
+  // In the order of the topology's shards.
+  std::vector<std::string> marks_;
+  std::vector<bool> owns_slots_;
   std::vector<std::string_view> args_;  // scratch
   std::uint64_t next_id_ = 1;
   RouteState route_;

@@ -258,6 +258,7 @@ void Router::on_request_replied(UpstreamRequest& request, ReplyStatus status, co
 }
 
 void Router::on_answer(UpstreamRequest& request, const TypedReply& reply) {
+  if (runs_scripts(*request.row) && request.origin.sender->handle_script_reply(request, reply.bytes)) return;
   // Outside of a chain, a read needs no room. The rest of its chain is not executed either.
   if (reply.error == ErrorKind::kDiskFull && request.row->is_read_only() && request.is_stamped() &&
       is_in_chain(request.attempt.chain) && !request.delivery.may_have_run) {

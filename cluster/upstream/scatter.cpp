@@ -107,11 +107,11 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
     for (std::size_t k = at; k < at + stride; ++k) part_args[part].push_back(args[k]);
     scatter.parts_[part].elements.push_back(i);
   }
-  const Stamp shared = request.stamps == nullptr ? request.stamp : Stamp();
+
   std::vector<UpstreamRequest*> requests;
   for (std::size_t part = 0; part < part_args.size(); ++part) {
     for (const std::string_view word : words_behind_keys(*request.row, args)) part_args[part].push_back(word);
-    UpstreamRequest& made = scatter.make_request(*request.row, part_args[part], shared, scatter, part);
+    UpstreamRequest& made = scatter.make_request(*request.row, part_args[part], {}, scatter, part);
     made.target.slot = slot_of(part_args[part][1]);
     made.target.many_slots = scatter.parts_[part].elements.size() > 1;
     requests.push_back(&made);
@@ -237,22 +237,6 @@ void Scatter::settle_functions() {
   if (!std::ranges::all_of(parts_, is_outdated)) std::erase_if(parts_, is_outdated);
   if (std::ranges::count(parts_, ErrorKind::kNone, &GatherPart::error) > 0)
     std::erase_if(parts_, [](const GatherPart& part) { return part.error == ErrorKind::kLibraryMissing; });
-}
-
-void Scatter::hold(std::size_t bytes) {
-  sender_.count_gathered(std::exchange(held_, bytes), bytes);
-}
-
-// The merge returns the error of a part.
-TypedReply Scatter::fitted(const TypedReply& reply) {
-  const std::size_t bytes_max =
-      std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
-  if (reply.bytes.size() > limits::kSmallReplyBytes &&
-      (bytes_ + reply.bytes.size() > bytes_max || !sender_.reserve(reply.bytes.size())))
-    return classify_reply(reply_too_large(row_.is_read_only()));
-  bytes_ += reply.bytes.size();
-  hold(held_ + reply.bytes.size());
-  return reply;
 }
 
 void Scatter::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {

@@ -17,7 +17,8 @@ class Scatter final : public StandIn {
   // Preconditions: the router has a topology; the request is outstanding in its pipeline, and not with any
   // ShardUpstream.
   //
-  // For a command whose keys belong to several shards (Routing::kSplit).
+  // For a command whose keys belong to several shards (Routing::kSplit), and that need not or cannot be atomic:
+  // see Sender::wraps.
   static void split(Router& router, UpstreamRequest& request, std::span<const std::string_view> args);
   // For Routing::kScatter: sends the command to every shard, or only to the one that the request names or
   // that has its database.
@@ -25,7 +26,6 @@ class Scatter final : public StandIn {
 
   Scatter(Router& router, const UpstreamRequest& request)
       : StandIn(router, request), shard_(request.shard), replaces_libraries_(request.delivery.may_have_run) {}
-  ~Scatter() override { hold(0); }
 
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 
@@ -42,10 +42,7 @@ class Scatter final : public StandIn {
   Stamp stamp_of_part(const std::string& shard);
   bool is_by_shard() const;
   void send_again();
-  // Makes the pipeline count so many bytes for this command.
-  void hold(std::size_t bytes);
-  // The reply itself if there is room to keep it, else an error.
-  TypedReply fitted(const TypedReply& reply);
+
   // False: all shards have been asked.
   bool ask_new_shards();
   void settle_functions();
@@ -57,8 +54,6 @@ class Scatter final : public StandIn {
   std::vector<std::string> asked_;  // shards
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;
-  std::size_t bytes_ = 0;  // of the replies so far
-  std::size_t held_ = 0;
 };
 
 }  // namespace ringhold

@@ -13,13 +13,6 @@ namespace ringhold {
 
 namespace {
 
-// Answers a command with an error before a request has been made for it.
-void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error,
-                  ErrorKind kind = ErrorKind::kOther) {
-  sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, kind},
-                encoded_arguments(command.args).view());
-}
-
 // Returns true if the request calls scripts by hash, and this process knows the text of none of them.
 bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) {
   if (scripts == nullptr || !runs_scripts(*request.row)) return false;
@@ -38,6 +31,13 @@ Sender::~Sender() {
   router_.forget_sender(*this);
   backlog_.take_queue();
   while (backlog_.first != nullptr) router_.cancel(*backlog_.first);
+  stand_ins_.clear();
+}
+
+void Sender::answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag,
+                          std::string_view error, ErrorKind kind) {
+  sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, kind},
+                encoded_arguments(command.args).view());
 }
 
 void Sender::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
@@ -51,83 +51,6 @@ void Sender::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t
       return submit_to_shard(command, shard.name, sink, tag);
   }
   answer_error(command, sink, tag, kNoSuchShard, ErrorKind::kShardUnavailable);
-}
-
-void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
-  constexpr std::size_t kPositionsKept = 256;
-  if (const Result<void> found = key_positions(command.row, command.args, key_positions_); !found)
-    return answer_error(command, sink, tag, found.error().message);
-  INVARIANT(!key_positions_.empty());
-  const std::string_view key = command.args[key_positions_.front()];
-  const Slot slot = slot_of(key, command.database);
-  const bool one_slot = std::all_of(key_positions_.begin() + 1, key_positions_.end(), [&](std::uint32_t at) {
-    return slot_of(command.args[at], command.database) == slot;
-  });
-  if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
-  // A router without a topology is going to get one, so it assumes that database 0 will be sharded.
-  const bool is_sharded = !router_.is_unsharded(command.database);
-  // A command with a stamp from its client may have begun as a transaction across shards before. The shard looks
-  // for that transaction only if it gets an ATOMIC.
-  const bool may_be_repeated =
-      command.stamp.session != 0 && !command.database.is_whole() && !router_.is_alone();
-  if (is_atomic(command.row) ||
-      ((is_sharded || may_be_repeated) && needs_atomic(command.row, command.args, one_slot)))
-    return submit_atomic(command, key, sink, tag);
-  if (one_slot && (is_sharded || !command.row.keys.patterns)) return submit_to_slot(command, slot, sink, tag);
-  if (is_sharded && command.row.routing != Routing::kSplit)
-    return answer_error(command, sink, tag, kCrossSlot);
-  UpstreamRequest& request = make_request(command, sink, tag);
-  request.target = {.slot = slot, .many_slots = true};
-  start(request);
-}
-
-// A command with a stamp from its client may have been sent before, so it must go to the same coordinating
-// shard again.
-void Sender::submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink,
-                           std::uint64_t tag) {
-  std::vector<std::string_view> args =
-      is_atomic(command.row) ? std::vector<std::string_view>(command.args.begin(), command.args.end())
-                             : wrap_in_atomic(command.row, command.args, key);
-  if (command.stamp.session == 0 && !router_.is_alone() && !router_.route_state().has_one_owner) {
-    const KnownCommand inner = without_atomic(command.row, command.args);
-    const MonoTime now = router_.world().clock.turn_time();
-    args[1] = router_.hot_slots().choose_home_key(inner, client(), *router_.topology(), now).value_or(key);
-  }
-  UpstreamRequest& request = make_request({*find_command_row(args), args, command.resp, command.role,
-                                           command.stamp, command.database, command.tracking},
-                                          sink, tag);
-  request.target = {.slot = slot_of(args[1]), .many_slots = true};
-  start(request);
-}
-
-// The command keeps its stamp, and its first key decides where it goes. So it finds the reply to an earlier
-// attempt, which has moved with that key.
-bool Sender::adapt_to_several_shards(UpstreamRequest& request) {
-  const CommandRow& row = *request.row;
-  if (!request.target.many_slots || row.routing != Routing::kKeys || is_atomic(row) ||
-      router_.is_unsharded(request.context.database))
-    return true;
-  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
-  if (named_slots(row, args).size() < 2) {
-    request.target.many_slots = false;
-    return true;
-  }
-  if (request.may_wait()) {
-    router_.hand_to_sink(request);
-    return false;
-  }
-  const std::string key = first_key_of(request);
-  std::vector<std::string_view> wrapped = wrap_in_atomic(row, args, key);
-  // The shard may have kept the reply of this read, but it looks for kept replies only for an ATOMIC that writes.
-  if (request.is_in_doubt() && find_command_row(wrapped)->is_read_only())
-    wrapped.front() = command_row(CommandId::kAtomic).name;
-  backlog_.remove(request);
-  request.row = find_command_row(wrapped);
-  request.arguments = encoded_arguments(wrapped);
-  request.several_slots.clear();
-  backlog_.add(request);
-  move(request, RequestPlace::kRouting);
-  return true;
 }
 
 void Sender::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag) {
@@ -162,6 +85,31 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   if (request.arguments.size() > limits::kMiB) request.delivery.deadline += request.transfer_time();
   backlog_.add(request);
   return request;
+}
+
+UpstreamRequest& Sender::make_part(const ClientCommand& command, ReplySink& sink, std::uint64_t tag,
+                                   std::uint64_t order) {
+  UpstreamRequest& request = make_request(command, sink, tag);
+  --next_order_;
+  request.origin.order = order;
+  return request;
+}
+
+void Sender::record_repeated_read(UpstreamRequest& request) {
+  request.delivery.is_read_again = true;
+  request.delivery.is_overtaken_read = false;
+  for (UpstreamRequest* later = backlog_.first; later != nullptr; later = later->next) {
+    if (later->place == RequestPlace::kInParts && later->origin.order > request.origin.order &&
+        later->shares_keys_with(request))
+      later->delivery.is_overtaken_read = true;
+  }
+}
+
+bool Sender::may_have_overtaken_read(const UpstreamRequest& request) const {
+  return request.delivery.is_overtaken_read || backlog_.any_of([&request](const UpstreamRequest& other) {
+    return other.origin.order < request.origin.order && other.row->id == CommandId::kAtomicRo &&
+           other.shares_keys_with(request);
+  });
 }
 
 // The stamps of blocking commands have their own session id. If they used the router's, the shard would have
@@ -209,7 +157,8 @@ Stamp Sender::next_flush_stamp() {
 // all slots, a script may use any key, so no slot is returned. For a transaction across shards, only the slot
 // that routes it is returned. That is enough, because commands on its other slots wait for the transaction.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
-  const bool is_sharded = !router_.route_state().has_one_owner && !request.context.database.is_whole();
+  const bool is_sharded = !router_.route_state().has_one_owner && !request.context.database.is_whole() &&
+                          !request.target.locks_all_keys;
   const bool has_one_slot =
       is_sharded && ((request.is_plain() && !request.target.many_slots) || is_atomic(*request.row));
   return {request.origin.order, request.attempt.shard_index,
@@ -307,7 +256,6 @@ void Sender::cancel_non_blocking_commands() {
     if (!request.may_wait()) router_.cancel(request);
   }
   stand_ins_.clear();
-  backlog_.outcome_checks = 0;
   // The retry of a blocking command may have been held behind the cancelled commands.
   release_soon();
 }

@@ -167,12 +167,27 @@ class Sender {
   MonoTime extended_deadline() const { return extended_deadline_; }
   void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }
 
+  // Turns a FLUSHDB, FLUSHALL, KEYS or DBSIZE into a transaction across shards, if it can act at one instant in
+  // no other way. Returns true if it has done so.
+  bool wrap_if_on_all_keys(UpstreamRequest& request);
+  // Must be called with the reply to a script. Returns true if the script has needed all keys, and the request
+  // has been queued again or has failed for that.
+  bool handle_script_reply(UpstreamRequest& request, std::string_view reply);
+
   // --- for a StandIn ---
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // Makes a request that belongs to the command with the sequence number `order`.
+  UpstreamRequest& make_part(const ClientCommand& command, ReplySink& sink, std::uint64_t tag,
+                             std::uint64_t order);
   void route_all(std::span<UpstreamRequest* const> requests);
+  // Records that a read across shards will be executed again, and so may see newer values than the later reads
+  // that have left.
+  void record_repeated_read(UpstreamRequest& request);
+  // Returns true if a read across shards that has finished may have seen older values than an earlier read of its keys.
+  bool may_have_overtaken_read(const UpstreamRequest& request) const;
   // Creates a StandIn of the type `Kind` that replaces `request`. This sender owns the StandIn.
   template <typename Kind>
-  Kind& add_stand_in(const UpstreamRequest& request) {
+  Kind& add_stand_in(UpstreamRequest& request) {
     return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
   }
   void remove_stand_in(const ReplySink& stand_in);
@@ -211,12 +226,26 @@ class Sender {
   virtual bool may_begin_wave() const { return true; }
   virtual void send_wave(std::span<UpstreamRequest* const> requests);
 
+  // Answers a command with an error before a request has been made for it.
+  static void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag,
+                           std::string_view error, ErrorKind kind = ErrorKind::kOther);
+  // These functions are in sender_forms.cpp, and decide in which form a command on keys travels.
+  void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // Returns true if the command has to be wrapped in ATOMIC. `key_positions_` must hold its keys.
+  // `must_stay_whole` is true for a write that may have been executed before, and so cannot be split.
+  bool wraps(const ClientCommand& command, bool is_one_slot, bool must_stay_whole) const;
   // Submits `command` as a transaction across shards, by wrapping it in the internal command ATOMIC unless it
   // is wrapped already. `key` is the command's first key.
-  void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
-  void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
-  // Adapts a request that was made while one shard owned all slots, if that is no longer so. Returns false if the
-  // request has been freed.
+  void submit_atomic(const ClientCommand& command, std::string_view key, std::uint64_t scripts,
+                     ReplySink& sink, std::uint64_t tag);
+  // Wraps a request that was made without ATOMIC, or gives an ATOMIC the lock on all keys. It keeps its stamp.
+  void wrap(UpstreamRequest& request);
+  // Sets the request's target from its arguments, which are those of an ATOMIC.
+  void aim_atomic(UpstreamRequest& request, std::span<const std::string_view> args);
+  // Updates whether the request runs a script that has never finished.
+  void mark_first_run(UpstreamRequest& request);
+  // Adapts a queued request to the slots that have moved since it was made, and to what is known about its
+  // scripts by now. Returns false if the request has been freed.
   bool adapt_to_several_shards(UpstreamRequest& request);
   // Gives a blocking command its stamp and its time limits.
   void prepare_blocking_request(UpstreamRequest& request, const ClientCommand& command);

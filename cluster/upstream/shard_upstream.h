@@ -78,6 +78,7 @@ struct RouterOptions {
   // Returns true if this process's own shard accepts commands on any keys of database 0. A data server knows that
   // before it has a link. Empty in a proxy.
   std::function<bool()> has_all_keys = {};
+  std::uint32_t ordered_pipeline = limits::kOrderedPipelineDefault;  // see rule 8 of order.h
 };
 
 // The owner of the requests, which a ShardUpstream tells what happens to them. Unless a method says
@@ -85,8 +86,7 @@ struct RouterOptions {
 class ShardUpstreamHandler {
  public:
   virtual ~ShardUpstreamHandler() = default;
-  // Asks next_step() what follows from the event, and carries that step out. kPassError, kSplit and
-  // kAskOutcome are left to the caller. If the request fails, its client is told `reason`.
+  // Asks next_step() what follows from the event, and carries that step out. kPassError is left to the caller.
   virtual NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) = 0;
   // After ReplyStatus::kWaits, the request stays with the ShardUpstream.
   virtual void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) = 0;
@@ -173,6 +173,7 @@ class ShardUpstream final : private PeerLinkHandler {
   ShardLinkFigures figures() const;
   void report_waits(WaitReport& waits) const;
   ShardHealth health() const;
+
   // Whether no leader is known, but an election or a first connection may still be in progress.
   bool is_looking_for_leader() const;
   // Whether it has no leader, and none is expected within moments.

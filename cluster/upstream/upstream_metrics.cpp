@@ -15,6 +15,11 @@ void write_upstream_metrics(MetricsWriter& out, const UpstreamReport& report) {
   count("ringhold_upstream_requests_total",
         "Commands sent to shards; a split command counts once for each part.", report.totals.requests);
   count("ringhold_upstream_retries_total", "Commands that were retried.", report.totals.retries);
+  count("ringhold_reads_repeated_total",
+        "Reads across shards that were repeated, because their keys had changed.",
+        report.totals.repeated_reads);
+  count("ringhold_reads_locked_total",
+        "Reads across shards that took locks, because their keys kept changing.", report.totals.locked_reads);
   count("ringhold_upstream_deadlines_passed_total", "Commands that timed out (--deadline).",
         report.totals.expired);
   count("ringhold_upstream_uncertain_writes_total", "Writes whose outcome is unknown.",

@@ -24,7 +24,7 @@ struct OrderUnits {
   // Returns the number that all keys of the request have, or nullopt if there may be several. Must not be
   // called for a request with several commands.
   std::optional<std::uint32_t> only_of(const UpstreamRequest& request) const {
-    if (request.row->routing == Routing::kScatter) return std::nullopt;
+    if (request.row->routing == Routing::kScatter || request.target.locks_all_keys) return std::nullopt;
     if (request.context.database.is_whole()) return unit_of(request.context.database);
     if (request.target.many_slots && !has_one_owner) return std::nullopt;
     return of(request.target.slot);

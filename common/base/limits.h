@@ -268,9 +268,15 @@ inline constexpr auto kTurnKnownFor = std::chrono::seconds(30);
 // A command with a shorter time-out than this still looks at its keys, though it is held up by a move or by
 // an earlier command of its client: it must not say nil of a list that has elements.
 inline constexpr auto kFirstLookTime = std::chrono::seconds(1);
-// The keys that a command on several slots may copy, in a transaction or in an import that follows. Packing
-// and unpacking them holds up two shards for some tenths of a second.
-inline constexpr std::size_t kCopyBytesMax = 64 * kMiB;
+// The keys that a command on several slots may copy in a transaction: room for the largest value of a durable
+// shard. Packing and unpacking them holds up two shards for about a second.
+inline constexpr std::size_t kCopyBytesMax = 160 * kMiB;
+// The keys that such a command may copy in an import that follows.
+inline constexpr std::size_t kFollowedCopyBytesMax = 64 * kMiB;
+// A transaction with more keys locks their whole slots. It would meet most slots anyway.
+inline constexpr std::size_t kLockNamesMax = 10'000;
+// While a connection has at most so many unanswered commands, they take effect in their order on all shards.
+inline constexpr std::uint32_t kOrderedPipelineDefault = 4;
 // Further input of a waiting client is received up to this size, so that a closed connection is detected at
 // once.
 inline constexpr std::size_t kInputWhileWaitingMax = 64 * kKiB;
@@ -672,7 +678,7 @@ inline std::size_t durable_command_bytes_max() {
   return durable_value_bytes_max + (durable_value_bytes_max / 4 > kMiB ? durable_value_bytes_max / 4 : kMiB);
 }
 // The size of a command that every durable shard takes, whatever its level and its --buffer-memory. It also
-// bounds what many commands may hold at once: a kept reply, and the writes of a transaction across shards.
+// bounds a kept reply, of which many commands may hold one at once.
 // Applying a log goes by it, so it cannot change without a level.
 inline constinit Knob ordinary_command_bytes_max = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart

@@ -49,6 +49,7 @@
 //      database 0 is an unsharded database while one shard has all slots
 //      commands that gave the results of Redis 7.0 give those of Redis 7.4
 //      values, commands and transactions of up to 128 MB
+//      locks on keys and on unsharded databases; a flush in a part; COPY with a read; ATOMIC_ALL and marked reads
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -80,6 +81,8 @@ inline constexpr ReleaseLevel kLevelOfOneShard = 17;
 inline constexpr ReleaseLevel kLevelOfSameResults = 17;
 // A value, command or transaction may be larger than one entry of the log.
 inline constexpr ReleaseLevel kLevelOfLargeCommands = 17;
+// A transaction across shards locks keys instead of slots, or all keys. Reads across shards are checked by marks.
+inline constexpr ReleaseLevel kLevelOfKeyLocks = 17;
 
 inline constexpr ReleaseLevel kOwnLevel = 17;
 

@@ -253,6 +253,7 @@ enum class CommandId : std::uint16_t {
   kMemoryUsage,
   kRole,
   kSave,
+  kSetClusterHost,
   kSetParameters,
   kShutdown,
   kSlowlog,
@@ -483,11 +484,14 @@ enum class CommandId : std::uint16_t {
 
   // transactions (rows_transactions.h)
   kAtomic,
+  kAtomicAll,
   kAtomicRo,
   kAtomicScripts,
   kDiscard,
   kExec,
   kMulti,
+  kReadMarked,
+  kReadMarkedAll,
   kTransact,
   kTransactFree,
   kTransactRo,

@@ -240,7 +240,8 @@ inline bool names_no_script(const CommandRow& row, std::span<const std::string_v
 // What they become, alone or in a transaction.
 inline bool runs_scripts(const CommandRow& row) {
   return row.id == CommandId::kCallScript || row.id == CommandId::kCallScriptRo ||
-         row.id == CommandId::kTransactScripts || row.id == CommandId::kAtomicScripts;
+         row.id == CommandId::kTransactScripts || row.id == CommandId::kAtomicScripts ||
+         row.id == CommandId::kAtomicAll;
 }
 // Whether it is what a command on keys of several slots becomes.
 inline bool is_atomic(const CommandRow& row) {

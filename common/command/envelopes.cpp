@@ -17,6 +17,9 @@ Envelope::Envelope(const CommandRow& row, Args args) {
     watched_ = take_counted_args(2);
     if (ok_ && unread_args_.size() >= 3 && unread_args_[1] == kAsUser && unread_args_[0] == "2")
       caller_ = take_counted_args(1)[1];
+  } else if (is_marked_read(row)) {
+    unread_args_ = args.subspan(1);
+    open_marked_read();
   } else if (row.id == CommandId::kScriptWrites) {
     layout_ = Layout::kEncoded;
     unread_writes_ = args[3];
@@ -26,6 +29,26 @@ Envelope::Envelope(const CommandRow& row, Args args) {
     caller_ = unread_args_[1];
     unread_args_ = unread_args_.subspan(2);
   }
+}
+
+void Envelope::open_marked_read() {
+  marked_keys_ = take_counted_args(1);
+  ok_ = ok_ && unread_args_.size() >= 2 && unread_args_[1].size() == 1;
+  if (!ok_) return;
+  mark_ = unread_args_[0];
+  question_ = static_cast<MarkedQuestion>(unread_args_[1].front());
+  const Args rest = std::exchange(unread_args_, {}).subspan(2);
+  if (rest.size() < 2) return;
+  if (rest.front() == kMarkedTransaction) {
+    layout_ = Layout::kCounted;
+    unread_args_ = rest.subspan(1);
+    return;
+  }
+  decoded_command_.reserve(rest.size() + marked_keys_.size());
+  decoded_command_.push_back(rest[1]);
+  decoded_command_.insert(decoded_command_.end(), marked_keys_.begin(), marked_keys_.end());
+  decoded_command_.insert(decoded_command_.end(), rest.begin() + 2, rest.end());
+  unread_args_ = decoded_command_;
 }
 
 bool Envelope::next(Args& command) {

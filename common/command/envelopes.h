@@ -5,6 +5,7 @@
 //   SCRIPT_WRITES key reply writes                                                rows_scripting.h
 //   TAKE_TURN key BLPOP ...                                                       rows_waiting.h
 //   ATOMIC key command ...                                                        rows_transactions.h
+//   READ_MARKED numkeys key ... mark question ...                                 marked_reads.h
 //
 // The command in ATOMIC may be a TRANSACT or a CALL_SCRIPT; no other envelope carries an envelope.
 #pragma once
@@ -16,6 +17,7 @@
 
 #include "common/base/ids.h"
 #include "common/command/command_table.h"
+#include "common/command/marked_reads.h"
 
 namespace ringhold {
 
@@ -27,7 +29,7 @@ inline constexpr std::string_view kAsUser = "as_user";
 inline bool is_envelope(const CommandRow& row) {
   return row.has(kInternal) &&
          (is_transaction(row) || runs_scripts(row) || row.id == CommandId::kScriptWrites ||
-          row.id == CommandId::kTakeTurn || is_atomic(row));
+          row.id == CommandId::kTakeTurn || is_atomic(row) || is_marked_read(row));
 }
 
 // Reads the commands inside an internal command that carries other commands. All results are views into its
@@ -42,8 +44,15 @@ class Envelope {
   Args watched() const { return watched_; }
   // Returns the text after kAsUser, or an empty string if the envelope names no caller.
   std::string_view caller() const { return caller_; }
-  // Reads the next command. For SCRIPT_WRITES, `command` is valid only until the next call. Returns false at
-  // the end, or if the envelope is malformed. In the second case, ok() returns false too.
+  // Returns the keys, the mark and the question of a READ_MARKED.
+  Args marked_keys() const { return marked_keys_; }
+  std::string_view mark() const { return mark_; }
+  MarkedQuestion question() const { return question_; }
+  // Returns the unread commands of a transaction, each behind its number of arguments. Empty for other layouts.
+  Args counted_commands() const { return layout_ == Layout::kCounted ? unread_args_ : Args(); }
+  // Reads the next command. For SCRIPT_WRITES and READ_MARKED, `command` points into this object, and is valid
+  // only until the next call. Returns false at the end, or if the envelope is malformed. In the second case,
+  // ok() returns false too.
   bool next(Args& command);
   bool ok() const { return ok_; }
 
@@ -55,6 +64,7 @@ class Envelope {
   // Consumes a count, and then returns the next count * `factor` arguments.
   Args take_counted_args(std::size_t factor);
   Args take_encoded_command();
+  void open_marked_read();
   std::size_t take_varint();
 
   Layout layout_ = Layout::kOne;
@@ -65,6 +75,9 @@ class Envelope {
   Args watched_;
   // Identifies the user whose permissions apply to the scripts in the envelope, or is empty. See kAsUser.
   std::string_view caller_;
+  Args marked_keys_;
+  std::string_view mark_;
+  MarkedQuestion question_ = MarkedQuestion::kRead;
   bool ok_ = true;
 };
 

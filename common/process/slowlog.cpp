@@ -77,6 +77,13 @@ std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
     const bool is_sharded = args[2].starts_with(static_cast<char>(ChannelKind::kShard));
     return {is_sharded ? "spublish" : "publish", args[1], args[3]};
   }
+  if (is_marked_read(*executed)) {
+    Envelope envelope(*executed, args);
+    Envelope::Args command;
+    if (envelope.counted_commands().empty() && envelope.next(command))
+      said.assign(command.begin(), command.end());
+    return said;
+  }
   if (is_envelope(*executed) && !is_transaction(*executed) && executed->id != CommandId::kScriptWrites) {
     const auto command = only_command_in(*executed, args);
     return {command.begin(), command.end()};

@@ -9,7 +9,9 @@
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
+#include "common/command/key_reach.h"
 #include "common/command/lookup_error.h"
+#include "common/command/scatter_traits.h"
 #include "common/process/client_names.h"
 #include "common/session/subscriber.h"
 
@@ -110,19 +112,23 @@ bool Transaction::keep_order(const CommandRow& row, Args args, Place place) {
 }
 
 // None: it is not allowed in a transaction.
-std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_sharded) {
+std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, Database database,
+                                                        bool is_sharded) const {
   if (needs_no_key(row)) return Place::kAnywhere;
   if (suits_session(row, args)) return Place::kSession;
   if (broken("queue-sent-one-by-one") && has_keys(row) && !is_script(row)) return Place::kSession;
   const bool is_for_all = row.routing == Routing::kScatter && !row.has(kPubSub) && !is_sharded &&
                           (row.is_read_only() || row.id == CommandId::kFlushdb);
-  if (has_keys(row) || is_for_all || is_about_scripts(row)) return Place::kShard;
+  // Only a transaction in database 0 can lock the keys of other shards.
+  const bool locks_all =
+      !is_for_one_slot_ && !database.is_whole() && (is_about_all_keys(row) || row.id == CommandId::kFlushall);
+  if (has_keys(row) || is_for_all || locks_all || is_about_scripts(row)) return Place::kShard;
   return std::nullopt;
 }
 
 std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded,
                              std::size_t bytes_max) {
-  const std::optional<Place> place = place_of(row, args, is_sharded);
+  const std::optional<Place> place = place_of(row, args, database, is_sharded);
   if (!place) return std::string(kNotAllowed);
   std::size_t size = bytes_.size();
   for (const std::string_view arg : args) size += arg.size();
@@ -149,7 +155,7 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   key_bytes_ = key_bytes;
   if (*place == Place::kShard) {
     used_ = database;
-    has_scripts_ = has_scripts_ || is_about_scripts(row) || row.id == CommandId::kFlushdb || is_script(row);
+    has_scripts_ = has_scripts_ || is_about_scripts(row) || is_flush(row) || is_script(row);
     // One that only reads may be executed twice.
     changes_ = changes_ || has_scripts_ || !has_keys(row) || row.keys.patterns || !row.is_read_only();
     needs_room_ = needs_room_ || row.has(kDenyOom);

@@ -119,7 +119,7 @@ class Transaction {
     Place place = Place::kShard;
   };
 
-  static std::optional<Place> place_of(const CommandRow& row, Args args, bool is_sharded);
+  std::optional<Place> place_of(const CommandRow& row, Args args, Database database, bool is_sharded) const;
   static Reach reach_of(const CommandRow& row, Args args);
   // Records the place of the next command in the order. Returns false if the transaction can no longer be
   // executed as if in that order.

@@ -33,6 +33,8 @@ struct ServerUsage {
   CopiedKey copied = {};
   // The reason why the last backup or snapshot failed (BackupState::failure).
   std::string backup_failure = {};
+  // The SHA-1 of a script, or the name of a function, that often locks all keys of database 0. Usually empty.
+  std::string locking_script = {};
   bool operator==(const ServerUsage&) const = default;
 };
 

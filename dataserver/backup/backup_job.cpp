@@ -172,7 +172,7 @@ void BackupJob::take_point() {
   point_ = options_.log_time();
   store_.age_keys(point_);
   held_databases_ = store_.held();
-  stopped_slots_ = store_.stopped_slots();
+  stopped_ = store_.stopped();
   header_ = options_.about();
   header_.software = fmt::format("Ringhold {}", RINGHOLD_VERSION);
   header_.created_ms = static_cast<std::uint64_t>(world_.clock.wall_ms());
@@ -189,9 +189,8 @@ BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
 
 UnixMs BackupJob::due_at(const Entry& entry, Database database) const {
   if (held_databases_.has(database)) return 0;
-  if (stopped_slots_.empty() || !entry.may_be_due(point_)) return store_.due_by(point_);
-  const auto stopped = stopped_slots_.find(slot_of(entry.key(), database));
-  return store_.due_by(stopped == stopped_slots_.end() ? point_ : stopped->second);
+  if (stopped_.empty() || !entry.may_be_due(point_)) return store_.due_by(point_);
+  return store_.due_by(stopped_.time_of(entry.key(), slot_of(entry.key(), database), point_));
 }
 
 bool BackupJob::is_left_out(const Entry& entry, Database database) const {

@@ -214,11 +214,11 @@ class BackupJob final : private BackupObserver {
   int slices_ = 0;                   // since the last pause
   std::uint64_t served_before_ = 0;  // Options::served() at the last pause
   bool full_ = false;
-  bool is_piled_by_grant_ = false;        // all of piled_ goes into one write
-  UnixMs point_ = 0;                      // the moment that the file shows
-  BackupHeader header_;                   // as of then
-  DatabaseSet held_databases_;            // likewise: see Store::set_held
-  std::map<Slot, UnixMs> stopped_slots_;  // likewise: see Store::stop_time
+  bool is_piled_by_grant_ = false;  // all of piled_ goes into one write
+  UnixMs point_ = 0;                // the moment that the file shows
+  BackupHeader header_;             // as of then
+  DatabaseSet held_databases_;      // likewise: see Store::set_held
+  StoppedTimes stopped_;            // likewise: see Store::stop_time
   // Large values that are being written, because it is their turn or they were about to change.
   struct Large {
     Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held, UnixMs now)

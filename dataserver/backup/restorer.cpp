@@ -25,7 +25,8 @@ Restorer::~Restorer() {
 Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   const bool keeps = scratch_store_ == nullptr;
   if (keeps && record.deadline != kNoDeadline && store_.is_over(record.deadline, record.database, now_) &&
-      record.deadline <= store_.due_by(store_.time_in(slot_of(record.key, record.database), now_))) {
+      record.deadline <=
+          store_.due_by(store_.stopped().time_of(record.key, slot_of(record.key, record.database), now_))) {
     expired_keys_ += last ? 1 : 0;
     return {};
   }

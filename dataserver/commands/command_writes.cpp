@@ -1,6 +1,7 @@
 #include "dataserver/commands/command_writes.h"
 
 #include "common/base/bug.h"
+#include "common/command/key_reach.h"
 #include "common/wire/codec.h"
 
 namespace ringhold {
@@ -25,7 +26,7 @@ void CommandWrites::refuse(std::string error, bool in_script) {
   error_ = std::move(error);
   if (!in_script) return;
   if (error_.ends_with('.')) error_.pop_back();
-  error_ += "; the script has had no effect";
+  error_ += kScriptHadNoEffect;
 }
 
 std::string CommandWrites::error_for(bool is_transaction) const {

@@ -18,6 +18,7 @@
 namespace ringhold {
 
 class BytesOwner;
+class ChangeMarks;
 class ChangedKeys;
 class CommandWrites;
 class FunctionLibraries;
@@ -78,6 +79,8 @@ struct CommandContext {
   // Up to this size, the handler may set slow_reply, a reply that the caller writes later.
   std::size_t slow_reply_bytes_max = 0;
   std::unique_ptr<ReplySource> slow_reply = nullptr;
+  // For marked reads; null: they are refused.
+  ChangeMarks* marks = nullptr;
 };
 
 using Handler = void (*)(CommandContext&);

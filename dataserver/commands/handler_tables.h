@@ -45,6 +45,7 @@ extern constinit const HandlerTable kLcsHandlers;
 extern constinit const HandlerTable kListMovesHandlers;
 extern constinit const HandlerTable kListsHandlers;
 extern constinit const HandlerTable kLposHandlers;
+extern constinit const HandlerTable kMarkedReadsHandlers;
 extern constinit const HandlerTable kObjectHandlers;
 extern constinit const HandlerTable kRestHandlers;
 extern constinit const HandlerTable kScriptingHandlers;
@@ -70,51 +71,18 @@ extern constinit const HandlerTable kZsetTakesHandlers;
 extern constinit const HandlerTable kZsetsHandlers;
 
 inline constexpr std::array kHandlerTables = {
-    &kBitfieldHandlers,
-    &kBitmapsHandlers,
-    &kDumpHandlers,
-    &kExpiryHandlers,
-    &kFunctionsHandlers,
-    &kGeoHandlers,
-    &kGeoSearchHandlers,
-    &kHashExpiryHandlers,
-    &kHashListingHandlers,
-    &kHashesHandlers,
-    &kHyperloglogHandlers,
-    &kIncrexHandlers,
-    &kJsonEditsHandlers,
-    &kJsonGetHandlers,
-    &kJsonReadsHandlers,
-    &kJsonSetHandlers,
-    &kKeysHandlers,
-    &kKeyspaceHandlers,
-    &kLcsHandlers,
-    &kListMovesHandlers,
-    &kListsHandlers,
-    &kLposHandlers,
-    &kObjectHandlers,
-    &kRestHandlers,
-    &kScriptingHandlers,
-    &kSetAlgebraHandlers,
-    &kSetPicksHandlers,
-    &kSetsHandlers,
-    &kSortHandlers,
-    &kStreamGroupsHandlers,
-    &kStreamIdempotenceHandlers,
-    &kStreamInfoHandlers,
-    &kStreamPendingHandlers,
-    &kStreamReadsHandlers,
-    &kStreamReleasesHandlers,
-    &kStreamRemovalsHandlers,
-    &kStreamsHandlers,
-    &kStringPartsHandlers,
-    &kStringsHandlers,
-    &kTransactionsHandlers,
-    &kWaitingHandlers,
-    &kZsetAlgebraHandlers,
-    &kZsetRangesHandlers,
-    &kZsetTakesHandlers,
-    &kZsetsHandlers,
+    &kBitfieldHandlers,       &kBitmapsHandlers,       &kDumpHandlers,         &kExpiryHandlers,
+    &kFunctionsHandlers,      &kGeoHandlers,           &kGeoSearchHandlers,    &kHashExpiryHandlers,
+    &kHashListingHandlers,    &kHashesHandlers,        &kHyperloglogHandlers,  &kIncrexHandlers,
+    &kJsonEditsHandlers,      &kJsonGetHandlers,       &kJsonReadsHandlers,    &kJsonSetHandlers,
+    &kKeysHandlers,           &kKeyspaceHandlers,      &kLcsHandlers,          &kListMovesHandlers,
+    &kListsHandlers,          &kLposHandlers,          &kMarkedReadsHandlers,  &kObjectHandlers,
+    &kRestHandlers,           &kScriptingHandlers,     &kSetAlgebraHandlers,   &kSetPicksHandlers,
+    &kSetsHandlers,           &kSortHandlers,          &kStreamGroupsHandlers, &kStreamIdempotenceHandlers,
+    &kStreamInfoHandlers,     &kStreamPendingHandlers, &kStreamReadsHandlers,  &kStreamReleasesHandlers,
+    &kStreamRemovalsHandlers, &kStreamsHandlers,       &kStringPartsHandlers,  &kStringsHandlers,
+    &kTransactionsHandlers,   &kWaitingHandlers,       &kZsetAlgebraHandlers,  &kZsetRangesHandlers,
+    &kZsetTakesHandlers,      &kZsetsHandlers,
 };
 
 }  // namespace ringhold::handlers

@@ -1,6 +1,4 @@
 // SORT and SORT_RO.
-#include "dataserver/store/types/sort.h"
-
 #include <fmt/format.h>
 
 #include <string>
@@ -11,12 +9,15 @@
 #include "common/base/old_levels.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
+#include "common/command/key_reach.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/commands/key_copies.h"
+#include "dataserver/store/types/sort.h"
 
 namespace ringhold::handlers {
 
@@ -33,16 +34,16 @@ struct SortArguments {
 // In a cluster, a pattern must lead to keys in the slot of the sorted one: it has the same hash tag, before
 // the place of the element.
 bool reply_if_denied(CommandContext& context, std::string_view option, std::string_view pattern) {
-  if (!context.clustered) return false;
-  if (copies_of(context) != nullptr) {
+  if (!context.clustered || (context.store.level() >= kLevelOfKeyLocks && !pattern.contains('*')))
+    return false;
+  if (const KeyCopies* copies = copies_of(context)) {
+    if (copies->has_all_keys()) return false;
     context.reply.error(
         fmt::format("ERR {} option of SORT denied together with keys of other slots.", option));
     return true;
   }
   const bool takes_tags = context.store.level() >= kLevelOfSortTags;
-  const std::string_view front = pattern.substr(0, pattern.find('*'));
-  if (takes_tags && hash_tag(front).size() < front.size() && slot_of(front) == slot_of(context.args[1]))
-    return false;
+  if (takes_tags && stays_in_slot_of(context.args[1], pattern)) return false;
   context.reply.error(
       fmt::format("ERR {} option of SORT denied in Cluster mode{}.", option,
                   takes_tags ? " when keys formed by the pattern may be in different slots" : ""));

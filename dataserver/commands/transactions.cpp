@@ -14,6 +14,7 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/own_limits.h"
 #include "dataserver/commands/script_runner.h"
@@ -142,7 +143,7 @@ bool is_known_at(ReleaseLevel log_level, const CommandRow* row) {
   return row != nullptr && row->level <= std::max(log_level, kLevelOfLocks);
 }
 
-// A server queues such a command in database 0 only while it has no topology.
+// Such a command comes without ATOMIC only if its sender has assumed that this shard has all slots.
 bool needs_all_shards(const Queued& queued) {
   const CommandRow& row = *queued.row;
   return row.routing == Routing::kScatter && !row.has(kPubSub) && row.group != CommandGroup::kScripting;
@@ -176,8 +177,9 @@ void execute_queued(CommandContext& context, std::span<const Queued> commands, s
   allowance.fit_whole_reply(context);
 }
 
-bool is_queued_write(const Queued& queued) {
-  return queued.row->is_write() || (is_script(*queued.row) && !queued.row->is_read_only());
+// A script that only reads can be refused for a key that it has not declared.
+bool may_be_refused(const Queued& queued) {
+  return queued.row->is_write() || is_script(*queued.row);
 }
 
 // On a cache, a transaction either gets a savepoint or meets no limit at all.
@@ -202,14 +204,16 @@ void transact(CommandContext& context) {
     makes_sense = makes_sense && is_known_at(context.store.level(), commands.back().row);
   }
   if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
-  if (context.clustered && context.store.level() >= kLevelOfKeyspaceCheck &&
+  const bool has_all_keys =
+      !context.clustered || (copies_of(context) != nullptr && copies_of(context)->has_all_keys());
+  if (!has_all_keys && context.store.level() >= kLevelOfKeyspaceCheck &&
       std::ranges::any_of(commands, needs_all_shards))
     return context.reply.error(
         "EXECABORT Transaction discarded because one of its commands needs all shards.");
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   // A durable shard has either a list for the writes, or no way to run scripts.
   if (context.writes == nullptr && context.scripts != nullptr &&
-      std::ranges::any_of(commands, is_queued_write))
+      std::ranges::any_of(commands, may_be_refused))
     return execute_on_cache(context, commands, arguments.caller());
   execute_queued(context, commands, arguments.caller());
 }

@@ -7,8 +7,8 @@
 #include "cluster/raft_io/disk_room.h"
 #include "common/base/limits.h"
 #include "common/command/envelopes.h"
+#include "common/command/scatter_traits.h"
 #include "dataserver/commands/memory_bound.h"
-
 #include "dataserver/load/load_step.h"
 
 namespace ringhold {
@@ -22,6 +22,11 @@ bool may_add_to_disk(const Call& call) {
     adds = adds || (is_script(row) ? !row.is_read_only() : effects_of(row, args).growth.adds);
   });
   return adds;
+}
+
+bool is_lone_flush(const Call& call) {
+  const CommandRow* row = without_atomic(*call.row, call.args).row;
+  return row != nullptr && is_flush(*row);
 }
 
 // The payload of RESTORE is a little larger than its value, which the handler checks.
@@ -70,8 +75,7 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   if (!facts.has_directory && !row.is_read_only()) return std::string(kNoDirectory);
   if (!facts.has_voters && !row.is_read_only()) return std::string(kNoVoters);
   // A flush is always accepted, because it is the last way to free disk space and needs only one sector.
-  if (facts.disk != raft::DiskRoom::kEnough && row.id != CommandId::kFlushall &&
-      row.id != CommandId::kFlushdb) {
+  if (facts.disk != raft::DiskRoom::kEnough && !is_lone_flush(call)) {
     if (const std::string_view why = why_disk_refuses(facts.disk, may_add_to_disk(call)); !why.empty())
       return std::string(why);
   }

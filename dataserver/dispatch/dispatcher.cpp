@@ -150,8 +150,7 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
   }
   // Several commands may carry the same stamp. Log that fact only if it matters for this command.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
-    const bool is_off = sharing == StampSharing::kSame && broken("parts-share-record");
-    if (is_off || !is_recorded_by_slot(row, call.database)) sharing = StampSharing::kNone;
+    if (!is_recorded_by_slot(row, call.database)) sharing = StampSharing::kNone;
   }
   shard_.submit(command, &call, client, tag);
 }

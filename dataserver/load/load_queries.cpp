@@ -73,7 +73,7 @@ void answer_read(CommandContext& context, const LoadJobs& jobs) {
     return run_handler(command_row(CommandId::kLindex), one);
   }
   const Entry* entry = context.store.peek(context.store.hash(key, {}));
-  if (entry != nullptr && expanded_bytes(*entry) > limits::kCopyBytesMax) return context.reply.null();
+  if (entry != nullptr && expanded_bytes(*entry) > limits::kFollowedCopyBytesMax) return context.reply.null();
   KeyBundle bundle;
   if (entry != nullptr) bundle.add(*entry, context.now);
   context.reply.bulk(bundle.take());

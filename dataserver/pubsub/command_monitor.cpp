@@ -47,7 +47,9 @@ std::string monitor_line(UnixMs now, int database, std::string_view client,
 CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels,
                                Dispatcher& dispatcher)
     : world_(world), store_(shard.store()), channels_(channels) {
-  channels.on_monitors = [this, &scripts = shard.scripts(), &dispatcher](bool has_monitors) {
+  channels.on_monitors = [this, &scripts = shard.scripts(), &marks = shard.state().marks(),
+                          &dispatcher](bool has_monitors) {
+    marks.is_monitored = has_monitors;
     scripts.hooks.on_call = nullptr;
     dispatcher.on_monitored = nullptr;
     if (!has_monitors) return;
@@ -74,7 +76,12 @@ void CommandMonitor::report(const Call& call, std::string_view client) {
   const CommandRow* sent = without_atomic(*call.row, call.args).row;
   if (sent != nullptr && sent->has(kBlocking) && (sent != call.row || sent->id == CommandId::kTakeTurn))
     return;
-  const bool is_multi = sent != nullptr && is_transaction(*sent);
+  bool is_multi = sent != nullptr && is_transaction(*sent);
+  if (is_marked_read(*call.row)) {
+    const Envelope read(*call.row, call.args);
+    if (read.question() != MarkedQuestion::kRead) return;
+    is_multi = !read.counted_commands().empty();
+  }
   if (is_multi) add_word("multi");
   for_each_command(*call.row, call.args, [&](const CommandRow& row, std::span<const std::string_view> args) {
     const std::vector<std::string_view> said = as_said(args);

@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/command/envelopes.h"
+#include "common/command/key_reach.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
@@ -163,13 +164,22 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MonoTime began = world_.clock.tick();
   const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
   if (lead.writes != nullptr) ahead_->add_unlogged_time(world_.clock.tick() - began - writes.time);
-  // A limit that has refused the command before its first write leaves nothing to roll back.
-  const bool ends_batch = writes.is_cancelled() && !(writes.is_refused() && writes.bytes().empty());
+  // A script that needs all keys comes again as a transaction across shards. A client cannot give it another
+  // stamp for that, so the record under its stamp is rolled back.
+  const bool frees_stamp =
+      command.session_kind == SessionKind::kClient && writes.error().starts_with(kForeignKey);
+  if (frees_stamp) {
+    command.stamp = {};
+    command.session_kind = SessionKind::kProxy;
+  }
+  // A limit that has refused the command before its first write leaves nothing else to roll back.
+  const bool ends_batch =
+      frees_stamp || (writes.is_cancelled() && !(writes.is_refused() && writes.bytes().empty()));
   if (!ends_batch) undo_.allow(0);
   undo_.after(row);
   if (ends_batch) {
     ahead_->cancel_last();
-    ahead_->set_spoiled(!writes.bytes().empty());
+    ahead_->set_spoiled(frees_stamp || !writes.bytes().empty());
     if (ahead_->is_spoiled() && store_.event_queue() != nullptr) store_.event_queue()->drop_from(events);
     writes.clear();
   }

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/old_levels.h"
 #include "common/base/slot.h"
+#include "common/command/key_reach.h"
 #include "dataserver/replica/cache_users.h"
 #include "dataserver/replica/shared_stamps.h"
 #include "dataserver/replica/step_effects.h"
@@ -41,9 +42,7 @@ bool ShardState::touches_frozen_slot(const CommandRow& row, Args args, Database 
 bool ShardState::touches_locked_slot(const CommandRow& row, Args args, Database database) {
   const LockScope scope = lock_scope_of(row, database);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll;
-  if (!key_positions(row, args, key_positions_)) return false;
-  return std::any_of(key_positions_.begin(), key_positions_.end(),
-                     [&](std::uint32_t at) { return locks_.locked_since(slot_of(args[at])).has_value(); });
+  return locks_.holds_up(awaited_locks(row, args, database), row.is_read_only());
 }
 
 void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {

@@ -22,6 +22,7 @@
 #include "dataserver/replica/reply_records.h"
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_moves.h"
+#include "dataserver/store/keyspace/change_marks.h"
 #include "dataserver/store/keyspace/changed_keys.h"
 #include "dataserver/store/store.h"
 
@@ -54,8 +55,10 @@ class ShardState {
   // Executes a command. If the command was split over several shards, `shared` is the stamp that all its
   // pieces share (shared_stamps.h). Otherwise it is null.
   void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
-    if (row.has(kInternal) && microseconds_ != nullptr)
-      context.microseconds = microseconds_->read(context.now);
+    if (row.has(kInternal)) {
+      if (microseconds_ != nullptr) context.microseconds = microseconds_->read(context.now);
+      context.marks = &marks_;
+    }
     const bool is_plain = shared == nullptr && !loader_.restricts() && row.routing != Routing::kShard;
     is_plain ? run_handler(row, context) : execute_slow_path(row, context, shared);
   }
@@ -63,7 +66,7 @@ class ShardState {
   // Precondition: some slots are frozen.
   bool touches_frozen_slot(const CommandRow& row, Args args, Database database);
 
-  // Returns true if the command touches a locked slot. Precondition: some slot is locked.
+  // Returns true if the command touches a locked key. Precondition: some key is locked.
   bool touches_locked_slot(const CommandRow& row, Args args, Database database);
 
   // Returns the timestamp by which point-in-time restores order this shard's entries
@@ -115,6 +118,8 @@ class ShardState {
   const SlotLocks& locks() const { return locks_; }
   // Returns the record of recently changed keys, which WATCH uses.
   ChangedKeys& changed_keys() { return changed_keys_; }
+  // Returns the record of changes that marked reads use. It is not replicated.
+  ChangeMarks& marks() { return marks_; }
   FunctionLibraries& functions() { return functions_; }
   // Returns the object that applies restores and imports.
   ShardLoader& loader() { return loader_; }
@@ -155,6 +160,7 @@ class ShardState {
   // The state of the shard's slot migrations.
   SlotMoves moves_{store_};
   ChangedKeys changed_keys_{store_};
+  ChangeMarks marks_{store_};
   FunctionLibraries functions_;
   ShardLoader loader_{store_};
   // Records which archives still need the shard's log.

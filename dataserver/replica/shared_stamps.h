@@ -34,6 +34,10 @@ Stamp first_record_of(const Stamp& stamp);
 // kNew whenever run_part() has to decide which slots remain.
 ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, UnixMs now);
 
+// Executes FLUSHDB or FLUSHALL, except for the slots and unsharded databases in `spared`, and writes no reply.
+// `id` names the flush at all shards.
+void flush_all_but(const CommandRow& row, CommandContext& context, const SlotSet& spared, std::uint64_t id);
+
 // Executes this shard's piece of a split command like run_handler(), but skips the slots that earlier pieces
 // have handled. `served` holds this shard's slots and unsharded databases.
 void run_part(const CommandRow& row, CommandContext& context, const Stamp& stamp, const SlotSet& served,

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/command/key_reach.h"
+#include "common/command/marked_reads.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/replica/transaction_limits.h"
 
@@ -10,8 +12,8 @@ namespace ringhold {
 LockScope lock_scope_of(const CommandRow& row, Database database) {
   if (row.has(kAcrossShards) || row.has(kPubSub) || database.is_for_tenants()) return LockScope::kNone;
   if (row.routing == Routing::kShard) return row.is_read_only() ? LockScope::kNone : LockScope::kAll;
-  if (row.id == CommandId::kFlushall) return LockScope::kAll;
-  if (database.is_whole()) return LockScope::kNone;
+  if (row.id == CommandId::kFlushall || row.id == CommandId::kReadMarkedAll) return LockScope::kAll;
+  if (database.is_whole() && is_about_all_keys(row)) return LockScope::kOfKeys;
   if (is_flush(row)) return LockScope::kAll;
   return row.routing == Routing::kKeys || row.routing == Routing::kSplit ? LockScope::kOfKeys
                                                                          : LockScope::kNone;
@@ -22,14 +24,22 @@ SlotLocks::State& SlotLocks::mutable_state() {
   return state_;
 }
 
+void SlotLocks::stop_time(const SlotLock& lock) {
+  const LockNames names = lock.claim.names();
+  for (const LockName name : names) store_.stop_time(name, lock.time);
+  if (!lock.claim.admits_reads) written_.add(names);
+}
+
+void SlotLocks::resume_time(const SlotLock& lock) {
+  const LockNames names = lock.claim.names();
+  for (const LockName name : names) store_.resume_time(name);
+  if (!lock.claim.admits_reads) written_.remove(names);
+}
+
 void SlotLocks::replace(State state) {
-  for (const auto& [attempt, lock] : state_.locks) {
-    for (const Slot slot : lock->claim.slots) store_.resume_time(slot);
-  }
+  for (const auto& [attempt, lock] : state_.locks) resume_time(*lock);
   state_ = std::move(state);
-  for (const auto& [attempt, lock] : state_.locks) {
-    for (const Slot slot : lock->claim.slots) store_.stop_time(slot, lock->time);
-  }
+  for (const auto& [attempt, lock] : state_.locks) stop_time(*lock);
 }
 
 void SlotLocks::roll_back() {
@@ -39,13 +49,14 @@ void SlotLocks::roll_back() {
 
 // --- locks ---
 
-std::optional<UnixMs> SlotLocks::locked_since(Slot slot) const {
-  const auto found = store_.stopped_slots().find(slot);
-  return found == store_.stopped_slots().end() ? std::nullopt : std::optional(found->second);
+bool SlotLocks::holds_up(std::span<const LockName> names, bool is_read) const {
+  if (is_read) return written_.overlaps(names);
+  return any() &&
+         std::ranges::any_of(names, [this](LockName name) { return locked_since(name).has_value(); });
 }
 
 void SlotLocks::lock(SlotLock lock) {
-  for (const Slot slot : lock.claim.slots) store_.stop_time(slot, lock.time);
+  stop_time(lock);
   const Id128 attempt = lock.claim.attempt;
   mutable_state().locks[attempt] = std::make_shared<const SlotLock>(std::move(lock));
 }
@@ -53,7 +64,7 @@ void SlotLocks::lock(SlotLock lock) {
 std::shared_ptr<const SlotLock> SlotLocks::unlock(const Id128& attempt) {
   if (!state_.locks.contains(attempt)) return nullptr;
   std::shared_ptr<const SlotLock> lock = std::move(mutable_state().locks.extract(attempt).mapped());
-  for (const Slot slot : lock->claim.slots) store_.resume_time(slot);
+  resume_time(*lock);
   return lock;
 }
 
@@ -84,8 +95,9 @@ std::shared_ptr<const TransactionOutcome> SlotLocks::forget(const Id128& attempt
 
 SlotSet SlotLocks::pinned(UnixMs until) const {
   SlotSet slots;
-  for (const auto& [slot, time] : store_.stopped_slots()) {
-    if (time <= until) slots.set(slot.value);
+  for (const auto& [attempt, lock] : state_.locks) {
+    if (lock->time > until) continue;
+    for (const Slot slot : lock->claim.slots) slots.set(unit_of(slot));
   }
   for (const auto& [attempt, outcome] : state_.outcomes) {
     if (outcome->time > until) continue;

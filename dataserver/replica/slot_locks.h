@@ -1,4 +1,4 @@
-// SlotLocks holds a shard's state for transactions across shards: the locks on its slots, the outcomes of the
+// SlotLocks holds a shard's state for transactions across shards: the locks on its keys, the outcomes of the
 // transactions that it has committed as their coordinator ("home"), and the replies to the work ("parts")
 // that it has executed for transactions. An "attempt" is one try at a transaction.
 // dataserver/transactions/README.md describes the protocol.
@@ -15,6 +15,7 @@
 #include <string>
 
 #include "common/command/command_table.h"
+#include "dataserver/replica/lock_counts.h"
 #include "dataserver/replica/transaction_steps.h"
 #include "dataserver/store/store.h"
 
@@ -24,7 +25,7 @@ namespace ringhold {
 inline constexpr std::string_view kSlotIsLocked =
     "CLUSTERDOWN a transaction across shards has locked the slot for too long; the command was not executed";
 
-// The locks for which a command must wait: none, the locks on the slots of its keys, or all locks.
+// The locks for which a command must wait: none, the locks on its keys (awaited_locks), or all locks.
 enum class LockScope : std::uint8_t { kNone, kOfKeys, kAll };
 LockScope lock_scope_of(const CommandRow& row, Database database);
 
@@ -34,17 +35,18 @@ class SlotLocks {
   using Locks = std::map<Id128, std::shared_ptr<const SlotLock>>;
   using Outcomes = std::map<Id128, std::shared_ptr<const TransactionOutcome>>;
 
-  // While a slot is locked, its time in `store` stands still, so none of its keys expire.
+  // While a key is locked, its time in `store` stands still, so it does not expire.
   explicit SlotLocks(Store& store) : store_(store) {}
 
   // --- locks, by attempt ---
   // Returns true if any slot is locked.
   bool any() const { return !state_.locks.empty(); }
   const Locks& locks() const { return state_.locks; }
-  // Returns when the slot was locked, or nullopt if it is not locked.
-  std::optional<UnixMs> locked_since(Slot slot) const;
-  // Takes a lock. Precondition: the transaction holds no lock at this shard yet, and none of the slots is
-  // locked.
+  // Returns when the oldest lock on a key under this name was taken, or nullopt if there is none.
+  std::optional<UnixMs> locked_since(LockName name) const { return store_.stopped().since(name); }
+  // Returns true if a lock holds up a command on these names. A lock that only reads holds up no read.
+  bool holds_up(std::span<const LockName> names, bool is_read = false) const;
+  // Takes a lock. Precondition: the transaction holds no lock at this shard yet, and none of the keys is locked.
   void lock(SlotLock lock);
   // Removes and returns the lock of the transaction with the id `attempt`. Returns null if it held no lock.
   std::shared_ptr<const SlotLock> unlock(const Id128& attempt);
@@ -131,11 +133,15 @@ class SlotLocks {
   // copy.
   State& mutable_state();
   void replace(State state);
+  void stop_time(const SlotLock& lock);
+  void resume_time(const SlotLock& lock);
   void add_reply(std::uint64_t token, KeptReply reply);
   void drop_old_replies(UnixMs now);
 
   Store& store_;
   State state_;
+  // The names under the locks whose transactions may write.
+  LockCounts written_;
   // True while the state includes a batch that is not committed yet.
   bool is_ahead_ = false;
   // The transactions whose COMMIT the leader has executed, but whose log entry is not committed yet.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/replica/group_part.h"
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/transaction_part.h"
@@ -20,10 +21,9 @@ class StepEffects {
       return grant_of(*held->second);
     const SlotSet served = state_.moves().served();
     const std::vector<Slot>& slots = step.claim.slots;
-    if (!std::ranges::all_of(slots, [&served](Slot slot) { return served[slot.value]; }))
+    if (!std::ranges::all_of(slots, [&served](Slot slot) { return served[unit_of(slot)]; }))
       return {StepVerdict::kNotServed};
-    if (std::ranges::any_of(slots, [this](Slot slot) { return locks_.locked_since(slot).has_value(); }))
-      return {StepVerdict::kTaken};
+    if (locks_.holds_up(step.claim.names())) return {StepVerdict::kTaken};
     if (const std::string_view why = refusal_by_load(step); !why.empty())
       return {.verdict = StepVerdict::kRefused, .text = std::string(why)};
     if (has_changed(step.watched) && !broken("lock-ignores-watch")) return {StepVerdict::kChanged};
@@ -104,6 +104,13 @@ class StepEffects {
   }
 
   std::string_view refusal_by_load(const LockStep& step) const {
+    // Only FLUSHALL locks an unsharded database.
+    const bool flushes_all = step.claim.slots.back().value >= kSlotCount;
+    if (flushes_all && state_.loader().restricts()) {
+      const std::string_view why = state_.loader().refusal(command_row(CommandId::kFlushall), {});
+      if (!why.empty()) return why;
+    }
+    if (flushes_all && context_.store.is_loading()) return kLoadInProgress;
     const CommandRow& like = command_row(step.only_reads ? CommandId::kTransactRo : CommandId::kTransact);
     return state_.loader().restricts() ? state_.loader().refusal(like, {}) : "";
   }

@@ -8,7 +8,7 @@ namespace ringhold::limits {
 
 // A transaction that needs keys of other shards runs on copies of those keys. Copies up to small_copy_bytes
 // are sent with the answer to a LOCK. The number of transactions that hold small or large copies at a time is
-// limited, so that all copies together stay below about 400 MB.
+// limited, so that all copies together stay below about 600 MB.
 inline constinit Knob small_copy_bytes = 256 * kKiB;
 inline constexpr std::size_t kSmallCopiersMax = 1024;
 inline constexpr std::size_t kLargeCopiersMax = 2;
@@ -34,6 +34,12 @@ inline constexpr auto kCopyRunTimeMax = std::chrono::seconds(1);
 inline constexpr std::size_t kCopyWarningBytes = kMiB;
 inline constexpr auto kCopyWarningTime = std::chrono::minutes(5);
 inline constexpr auto kCopyWarningPause = std::chrono::seconds(10);
+
+// The status names a script that holds the lock on all keys for more than a tenth of one window, and goes on
+// naming it for kAllKeysWarningTime.
+inline constexpr std::chrono::milliseconds kAllKeysWindow{10'000};
+inline constexpr int kAllKeysWindowShare = 10;
+inline constexpr auto kAllKeysWarningTime = std::chrono::minutes(5);
 
 // Each lock includes a reservation of this much memory, so that small transactions need no separate RESERVE
 // request.

@@ -7,6 +7,7 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/nested_command.h"
+#include "dataserver/replica/shared_stamps.h"
 #include "dataserver/store/types/hash/field_deadlines.h"
 
 namespace ringhold {
@@ -15,7 +16,13 @@ namespace {
 constexpr unsigned kHasReplyShares = 128;
 constexpr unsigned kHasOwnTime = 64;
 
-enum class PartWrite : std::uint8_t { kCommand = 0, kValue = 1, kStoreEvent = 2, kNamedEvent = 3 };
+enum class PartWrite : std::uint8_t {
+  kCommand = 0,
+  kValue = 1,
+  kStoreEvent = 2,
+  kNamedEvent = 3,
+  kFlush = 4
+};
 
 void write_arguments(WireWriter& out, CommandArguments command) {
   ByteBuffer encoded;
@@ -54,25 +61,40 @@ void add_keys_of_command(std::string_view encoded, std::vector<std::string_view>
   });
 }
 
+// Calls visit(kind, first field) for each write of a part. `in` must be positioned just after the part's head.
+template <typename Visit>
+void for_each_write(WireReader& in, const Visit& visit) {
+  while (in.left() > 0) {
+    const auto kind = static_cast<PartWrite>(in.u8());
+    visit(kind, in.bytes());
+    if (kind == PartWrite::kStoreEvent || kind == PartWrite::kNamedEvent) in.u8();
+    if (kind == PartWrite::kValue || kind == PartWrite::kNamedEvent) in.bytes();
+    if (kind == PartWrite::kFlush) in.u64();
+  }
+}
+
 // Returns all keys of this shard's work for a transaction. `in` must be positioned just after `head`.
 std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in) {
   std::vector<std::string_view> keys;
   if (!head.transaction.empty()) add_keys_of_command(head.transaction, keys);
-  while (in.left() > 0) {
-    const auto kind = static_cast<PartWrite>(in.u8());
-    kind == PartWrite::kCommand ? add_keys_of_command(in.bytes(), keys) : keys.push_back(in.bytes());
-    if (kind == PartWrite::kStoreEvent || kind == PartWrite::kNamedEvent) in.u8();
-    if (kind == PartWrite::kValue || kind == PartWrite::kNamedEvent) in.bytes();
-  }
+  for_each_write(in, [&keys](PartWrite kind, std::string_view first) {
+    if (kind != PartWrite::kFlush)
+      kind == PartWrite::kCommand ? add_keys_of_command(first, keys) : keys.push_back(first);
+  });
   return keys;
+}
+
+const CommandRow& flush_row_named(std::string_view name) {
+  return command_row(name == command_row(CommandId::kFlushall).name ? CommandId::kFlushall
+                                                                    : CommandId::kFlushdb);
 }
 
 // Applies the writes that the coordinating shard has computed for this shard. `context` is the context of
 // this shard's whole work for the transaction.
 class PartWrites {
  public:
-  PartWrites(CommandContext& context, SlotLocks& locks)
-      : context_(context), store_(context.store), locks_(locks) {}
+  PartWrites(CommandContext& context, const SlotLock& lock, SlotLocks& locks)
+      : context_(context), store_(context.store), lock_(lock), locks_(locks) {}
 
   void run(WireReader& in) {
     while (in.left() > 0) {
@@ -91,6 +113,9 @@ class PartWrites {
           break;
         case PartWrite::kNamedEvent:
           notify_named_event(first, in);
+          break;
+        case PartWrite::kFlush:
+          flush(flush_row_named(first), in.u64());
           break;
       }
     }
@@ -128,6 +153,13 @@ class PartWrites {
     store_.set_event_queue(events);
   }
 
+  // A slot that has arrived since the LOCK was flushed by its former owner, and may have newer keys.
+  void flush(const CommandRow& row, std::uint64_t id) {
+    SlotSet spared = ~SlotSet();
+    for (const Slot slot : lock_.claim.slots) spared.reset(unit_of(slot));
+    flush_all_but(row, context_, spared, id);
+  }
+
   void notify_named_event(std::string_view key, WireReader& in) {
     const auto which = static_cast<KeyEventClass>(in.u8());
     const std::string_view name = locks_.intern_event_name(in.bytes());
@@ -136,6 +168,7 @@ class PartWrites {
 
   CommandContext& context_;
   Store& store_;
+  const SlotLock& lock_;
   SlotLocks& locks_;
   std::vector<std::string_view> args_;
   ByteBuffer ignored_;
@@ -170,6 +203,13 @@ void TransactionPartWriter::add_value(std::string_view key, const Entry* entry, 
   out.bytes(bundle.take());
 }
 
+void TransactionPartWriter::add_flush(const CommandRow& row, std::uint64_t id) {
+  WireWriter out(writes_);
+  out.u8(static_cast<std::uint8_t>(PartWrite::kFlush));
+  out.bytes(row.name);
+  out.u64(id);
+}
+
 void TransactionPartWriter::add_event(KeyEvent event, std::string_view key) {
   WireWriter out(writes_);
   out.u8(static_cast<std::uint8_t>(PartWrite::kStoreEvent));
@@ -198,6 +238,16 @@ std::string TransactionPartWriter::encode(const BareTransaction& commands, RespV
   if (after_lock_ms > 0) out.varint(after_lock_ms);
   write_arguments(out, commands.empty() ? CommandArguments() : commands.arguments());
   return std::string(head.view()).append(writes_.view());
+}
+
+std::vector<const CommandRow*> flushes_in_part(std::string_view part) {
+  WireReader in(part);
+  read_part_head(in, {});
+  std::vector<const CommandRow*> rows;
+  for_each_write(in, [&rows](PartWrite kind, std::string_view first) {
+    if (kind == PartWrite::kFlush) rows.push_back(&flush_row_named(first));
+  });
+  return rows;
 }
 
 UnixMs next_expiry(Store& store, std::string_view key, UnixMs now) {
@@ -242,7 +292,7 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
   // early because of that.
   const UnixMs kept_after = store.kept_after();
   if (head.time > lock.time) store.keep_due_after(std::max(kept_after, head.time));
-  PartWrites(context, locks).run(in);
+  PartWrites(context, lock, locks).run(in);
   store.select({});
   args.empty() ? reply.array(0) : run_handler(command_row(CommandId::kTransact), context);
   store.keep_due_after(kept_after);

@@ -7,6 +7,7 @@
 //          u8 1 | bytes key | bytes KeyBundle        the key's new value; without one, the key is gone
 //          u8 2 | bytes key | u8 KeyEvent            the key events of such a value
 //          u8 3 | bytes key | u8 class | bytes name
+//          u8 4 | bytes name of the command | u64 id of the flush     FLUSHDB or FLUSHALL, of the locked slots only
 //
 // The writes and the commands of the TRANSACT have no key in common.
 #pragma once
@@ -53,6 +54,8 @@ class TransactionPartWriter {
   void add_command(CommandArguments command);
   // Adds the new value of a key. `entry` is null if the key has been deleted.
   void add_value(std::string_view key, const Entry* entry, UnixMs now);
+  // `row` is that of FLUSHDB or FLUSHALL, and `id` is the same at all shards.
+  void add_flush(const CommandRow& row, std::uint64_t id);
   void add_event(KeyEvent event, std::string_view key);
   void add_event(std::string_view name, KeyEventClass which, std::string_view key);
   std::size_t bytes() const { return writes_.size(); }
@@ -65,6 +68,9 @@ class TransactionPartWriter {
  private:
   ByteBuffer writes_;
 };
+
+// Returns the rows of the flushes in a part.
+std::vector<const CommandRow*> flushes_in_part(std::string_view part);
 
 // Returns the first time after `now` at which this key of database 0 or one of its fields expires, or
 // kNoDeadline.

@@ -1,6 +1,7 @@
 #include "dataserver/replica/transaction_steps.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "common/base/slot.h"
 
@@ -10,6 +11,12 @@ namespace {
 // Marks an encoded outcome that covers several transactions. It is written where the outcome of a single
 // transaction has a slot number.
 constexpr std::uint64_t kOutcomeOfGroup = kSlotCount;
+
+// Is added to the home slot of a claim whose keys follow its slots.
+constexpr std::uint64_t kClaimHasKeys = kSlotCount;
+// Begins the last probe of a LOCK on a link, which carries the fields that level 16 lacks. A leader of that
+// level answers it with an error that nobody reads, and locks whole slots.
+constexpr std::string_view kLockDetails = "\xff\xff\xff\xff\x7f";
 
 void write_time(WireWriter& out, UnixMs time) {
   out.varint(static_cast<std::uint64_t>(time));
@@ -23,7 +30,11 @@ bool read_time(WireReader& in, UnixMs& time) {
 bool read_slot(WireReader& in, Slot& slot) {
   const std::uint64_t number = in.varint();
   slot.value = static_cast<std::uint16_t>(number);
-  return number < kSlotCount;
+  return number < kAllSlots && LockName::whole(slot).slot == slot;
+}
+
+bool read_home_slot(WireReader& in, Slot& slot) {
+  return read_slot(in, slot) && slot.value < kSlotCount;
 }
 
 void write_slot_list(WireWriter& out, const std::vector<Slot>& slots) {
@@ -48,20 +59,70 @@ bool read_texts(WireReader& in, std::vector<std::string>& texts) {
   return in.ok();
 }
 
-void write_claim(WireWriter& out, const LockClaim& claim) {
+void write_keys(WireWriter& out, const LockClaim& claim) {
+  out.u8(claim.admits_reads ? 1 : 0);
+  out.varint(claim.keys.size());
+  for (const LockName name : claim.keys) {
+    out.varint(name.slot.value);
+    out.u32(name.hash);
+  }
+}
+
+bool read_keys(WireReader& in, LockClaim& claim) {
+  claim.admits_reads = in.u8() != 0;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    LockName& name = claim.keys.emplace_back();
+    if (!read_slot(in, name.slot)) return false;
+    name.hash = in.u32();
+  }
+  return in.ok() &&
+         std::ranges::adjacent_find(claim.keys, std::ranges::greater_equal()) == claim.keys.end() &&
+         (claim.keys.empty() || slots_of(claim.keys) == claim.slots);
+}
+
+void write_claim(WireWriter& out, const LockClaim& claim, bool with_keys) {
+  with_keys = with_keys && (!claim.keys.empty() || claim.admits_reads);
   out.id(claim.attempt);
   out.id(claim.home);
-  out.varint(claim.home_slot.value);
+  out.varint(claim.home_slot.value + (with_keys ? kClaimHasKeys : 0));
   write_version(out, claim.version);
   write_slot_list(out, claim.slots);
+  if (with_keys) write_keys(out, claim);
 }
 
 bool read_claim(WireReader& in, LockClaim& claim) {
   claim.attempt = in.id();
   claim.home = in.id();
-  if (!read_slot(in, claim.home_slot)) return false;
+  const std::uint64_t home_slot = in.varint();
+  if (home_slot >= kClaimHasKeys + kSlotCount) return false;
+  claim.home_slot.value = static_cast<std::uint16_t>(home_slot % kClaimHasKeys);
   claim.version = read_version(in);
-  return read_slot_list(in, claim.slots) && !claim.slots.empty();
+  return read_slot_list(in, claim.slots) && !claim.slots.empty() &&
+         (home_slot < kClaimHasKeys || read_keys(in, claim));
+}
+
+void write_lock_step(WireWriter& out, const LockStep& step, bool with_keys) {
+  write_claim(out, step.claim, with_keys);
+  out.u8(step.only_reads ? 1 : 0);
+  write_texts(out, step.watched);
+}
+
+std::string encode_lock_details(const LockRequest& request) {
+  ByteBuffer bytes;
+  bytes.append(kLockDetails);
+  WireWriter out(bytes);
+  out.u8(static_cast<std::uint8_t>(request.disk_need));
+  write_keys(out, request.step.claim);
+  return std::string(bytes.view());
+}
+
+bool take_lock_details(LockRequest& request) {
+  if (request.probes.empty() || !request.probes.back().starts_with(kLockDetails)) return true;
+  WireReader in(std::string_view(request.probes.back()).substr(kLockDetails.size()));
+  request.disk_need = std::min(static_cast<DiskNeed>(in.u8()), DiskNeed::kRoom);
+  const bool is_valid = read_keys(in, request.step.claim);
+  request.probes.pop_back();
+  return is_valid;
 }
 
 void write_stamp_and_shape(WireWriter& out, const TransactionOutcome::Member& member) {
@@ -105,7 +166,7 @@ bool read_group_members(WireReader& in, TransactionOutcome& outcome) {
   bool has_shares = false;
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     TransactionOutcome::Member& member = outcome.members.emplace_back();
-    if (!read_slot(in, member.home_slot)) return false;
+    if (!read_home_slot(in, member.home_slot)) return false;
     read_stamp_and_shape(in, member);
     for (std::uint64_t shares = in.varint(); shares > 0 && in.ok(); --shares) {
       const std::uint64_t share = in.varint();
@@ -165,7 +226,7 @@ std::optional<std::size_t> TransactionOutcome::member_with(const Stamp& stamp) c
 }
 
 void write_step(WireWriter& out, const SlotLock& lock) {
-  write_claim(out, lock.claim);
+  write_claim(out, lock.claim, /*with_keys=*/true);
   out.u64(lock.token);
   write_time(out, lock.time);
   out.varint(lock.value_bytes_max);
@@ -216,9 +277,7 @@ bool read_step(WireReader& in, TransactionOutcome& outcome) {
 }
 
 void write_step(WireWriter& out, const LockStep& step) {
-  write_claim(out, step.claim);
-  out.u8(step.only_reads ? 1 : 0);
-  write_texts(out, step.watched);
+  write_lock_step(out, step, /*with_keys=*/true);
 }
 
 bool read_step(WireReader& in, LockStep& step) {
@@ -300,22 +359,27 @@ void write_step(WireWriter& out, const CopyStep& step) {
   out.varint(step.page);
   write_texts(out, step.keys);
   write_texts(out, step.replaced);
+  if (!step.read.empty()) out.bytes(step.read);
 }
 
 bool read_step(WireReader& in, CopyStep& step) {
   step.attempt = in.id();
   step.token = in.u64();
   step.page = in.varint();
-  return read_texts(in, step.keys) && read_texts(in, step.replaced);
+  if (!read_texts(in, step.keys) || !read_texts(in, step.replaced)) return false;
+  if (in.left() > 0) step.read = in.bytes();
+  return in.ok();
 }
 
 void write_step(WireWriter& out, const LockRequest& request) {
-  write_step(out, request.step);
+  write_lock_step(out, request.step, /*with_keys=*/false);
   out.varint(request.wait_ms);
   out.u8(static_cast<std::uint8_t>(request.resp));
   out.varint(request.copy_bytes_max);
   write_texts(out, request.copied);
-  write_texts(out, request.probes);
+  out.varint(request.probes.size() + 1);
+  for (const std::string& probe : request.probes) out.bytes(probe);
+  out.bytes(encode_lock_details(request));
   if (request.is_for_group) write_texts(out, request.measured);
 }
 
@@ -324,7 +388,8 @@ bool read_step(WireReader& in, LockRequest& request) {
   request.wait_ms = in.varint();
   request.resp = in.u8() == 3 ? RespVersion::k3 : RespVersion::k2;
   request.copy_bytes_max = in.varint();
-  if (!read_texts(in, request.copied) || !read_texts(in, request.probes)) return false;
+  if (!read_texts(in, request.copied) || !read_texts(in, request.probes) || !take_lock_details(request))
+    return false;
   request.is_for_group = in.left() > 0;
   return !request.is_for_group || read_texts(in, request.measured);
 }

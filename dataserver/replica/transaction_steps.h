@@ -11,6 +11,7 @@
 
 #include "cluster/peer/messages.h"
 #include "common/base/ids.h"
+#include "common/base/lock_name.h"
 #include "common/base/release_level.h"
 #include "common/base/stamp.h"
 #include "common/resp/reply_writer.h"
@@ -42,7 +43,14 @@ struct LockClaim {
   // The slot of the coordinating shard under which the transaction's outcome is stored.
   Slot home_slot;
   TopologyVersion version;  // A topology version that contains the coordinating shard.
+  // In ascending order. An unsharded database is listed as its first slot.
   std::vector<Slot> slots;
+  // The keys that are locked within `slots`. If this is empty, all keys of the slots are locked.
+  LockNames keys = {};
+  // True if the transaction only reads, so that other clients may read the keys meanwhile.
+  bool admits_reads = false;
+
+  LockNames names() const { return keys.empty() ? whole_slots(slots) : keys; }
 };
 
 // Asks a shard to lock slots for a transaction.
@@ -156,12 +164,18 @@ struct CopyStep {
   std::uint64_t token = 0;
   // The index of the page to return.
   std::uint64_t page = 0;
-  // The keys to copy. Only the request for page 0 names keys.
+  // The keys to copy. A request names keys only if all pages of the earlier keys have been sent.
   std::vector<std::string> keys;
   // Keys that will be overwritten without being read, so that a small placeholder is sent instead of the
   // value.
   std::vector<std::string> replaced;
+  // A read of all keys, in the format of encode_arguments. If it is set, the request is answered with its reply
+  // instead of a page.
+  std::string read = {};
 };
+
+// How much free space on a shard's disk a transaction needs.
+enum class DiskNeed : std::uint8_t { kNone, kReserve, kRoom };
 
 // A LOCK as it is sent to a leader. The additional fields are not logged.
 struct LockRequest {
@@ -177,6 +191,7 @@ struct LockRequest {
   bool is_for_group = false;
   // The keys whose sizes the coordinating shard wants to know.
   std::vector<std::string> measured;
+  DiskNeed disk_need = DiskNeed::kRoom;
 };
 
 enum class StepVerdict : std::uint8_t {

@@ -27,6 +27,15 @@ void LongWork::pause() {
   if (fiber_ != nullptr && fiber_->is_inside()) fiber_->pause();
 }
 
+void LongWork::sleep() {
+  is_asleep_ = true;
+  fiber_->pause();
+}
+
+void LongWork::wake() {
+  if (std::exchange(is_asleep_, false)) go_on_later();
+}
+
 void LongWork::when_idle(std::function<void()> task) {
   if (!is_busy()) return task();
   time_limit_.record_waiting(DatabaseSet::all());
@@ -51,6 +60,7 @@ void LongWork::report_waits(WaitReport& waits) const {
 }
 
 void LongWork::go_on_later() {
+  if (is_asleep_) return;
   world_.scheduler.post([this, life = guard_.watch()] {
     if (life.expired()) return;
     begin_slice();

@@ -27,6 +27,10 @@ class LongWork {
   bool run(std::function<void()> work, std::function<void()> done);
   // Within `work`: others have their turn. Else it does nothing.
   void pause();
+  // Within `work`: others have their turn until wake() is called.
+  void sleep();
+  // Does nothing unless the work sleeps.
+  void wake();
   // Within `work`: whether it has run for limits::kScriptSliceTime since others had their turn. Cheap.
   bool is_slice_over() const { return world_.clock.tick() >= slice_ends_; }
   std::function<void()> on_idle;  // it is not busy any more
@@ -62,6 +66,7 @@ class LongWork {
   std::function<void()> done_;
   std::vector<std::function<void()>> when_idle_;
   std::optional<MonoTime> begun_;
+  bool is_asleep_ = false;
   MonoTime slice_ends_;  // by Clock::tick
   Guard guard_;
 };

@@ -9,6 +9,7 @@
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "common/command/effects.h"
+#include "common/command/key_reach.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
@@ -25,9 +26,6 @@ namespace ringhold {
 namespace {
 
 constexpr std::string_view kNotAllowed = "ERR This Redis command is not allowed from script";
-constexpr std::string_view kForeignKey =
-    "ERR Script attempted to access a non local key in a cluster node; declare all its keys in KEYS, "
-    R"(or keep database 0 on one shard with "databases": [0] in servers.json)";
 
 constexpr std::string_view kForeignDatabase =
     "ERR a script can use the keys of its own database only: others may be on other shards";
@@ -138,9 +136,12 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
     return true;
   }
   if (const std::string_view why = refused(row, args); !why.empty()) {
-    // One Redis would have gone on, so the script must not remain half done. But the keys are not reloaded for that.
-    if (why == kForeignKey && writes != nullptr && !runs_to_end(writes) &&
-        (!writes->can_undo || writes->can_undo()))
+    // One Redis would have gone on, so the script must not remain half done. The keys are reloaded for that only if
+    // the script can be run again, because that happens once.
+    const bool is_own_limit =
+        why == kForeignDatabase || (why == kNotAllowed && row.id == CommandId::kFlushall);
+    if (writes != nullptr && !runs_to_end(writes) &&
+        (why == kForeignKey || (is_own_limit && (!writes->can_undo || writes->can_undo()))))
       writes->refuse(std::string(why), /*in_script=*/true);
     return refuse(why);
   }
@@ -238,6 +239,8 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   // What has begun to write comes to its end.
   if (!rights_.may_add && row.has(kDenyOom) && !has_written_)
     return "OOM command not allowed when used memory > 'maxmemory'.";
+  // The keys of the other databases are not locked.
+  if (row.id == CommandId::kFlushall && context_.clustered) return kNotAllowed;
   if (context_.clustered && has_foreign_key(row, args)) return kForeignKey;
   if (!context_.clustered && !database_.is_whole() && !has_undeclared_key_) report_if_undeclared(row, args);
   return {};
@@ -257,11 +260,14 @@ void ScriptCalls::report_if_undeclared(const CommandRow& row, std::span<const st
 }
 
 bool ScriptCalls::has_foreign_key(const CommandRow& row, std::span<const std::string_view> args) {
-  if (row.routing == Routing::kScatter) return true;
+  const KeyCopies* copies = copies_of(context_);
+  if (copies != nullptr && copies->has_all_keys()) return false;
+  if (is_about_all_keys(row) ||
+      (row.keys.patterns && reach_of(row, args, copies != nullptr) != KeyReach::kNamedKeys))
+    return true;
   if (row.routing != Routing::kKeys && row.routing != Routing::kSplit) return false;
   // Where the arguments do not say which keys are meant, that is the command's reply: it looks at none.
   if (!key_positions(row, args, positions_)) return false;
-  const KeyCopies* copies = copies_of(context_);
   return std::any_of(positions_.begin(), positions_.end(), [&](std::uint32_t at) {
     return copies != nullptr ? !copies->has(args[at]) : rights_.slot != slot_of(args[at]);
   });

@@ -192,6 +192,7 @@ void AdminCommands::execute_cluster(const Request& request) {
     ClusterCommandContext context = info_.cluster_context(row, words, writer);
     execute_cluster_command(context);
   };
+  if (is_clustered && is_about_leaders(row)) forwarder_.announce_cluster_host(request.client.address.host);
   // The commands that list the leaders take no arguments, so the delayed answer needs no copy of them.
   if (is_clustered && is_about_leaders(row))
     return request.cluster.answer_with_leaders([answer](ReplyWriter& writer) { answer({}, writer); });

@@ -36,8 +36,8 @@ class AdminCommands {
 
   // `durable` points to the same object as `shard`, or is null if the shard is a cache.
   AdminCommands(const Clock& clock, const DataServerOptions& options, LocalShard& shard,
-                DurableShard* durable, const Forwarder& forwarder, ProcessState& process,
-                const ServerInfo& info, Host& host)
+                DurableShard* durable, Forwarder& forwarder, ProcessState& process, const ServerInfo& info,
+                Host& host)
       : clock_(clock),
         options_(options),
         shard_(shard),
@@ -68,7 +68,7 @@ class AdminCommands {
   LocalShard& shard_;
   const Placement& placement_ = shard_.placement();
   DurableShard* durable_;
-  const Forwarder& forwarder_;
+  Forwarder& forwarder_;
   ProcessState& process_;
   const ServerInfo& info_;
   Host& host_;

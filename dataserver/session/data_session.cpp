@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/command/key_reach.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/store/keyspace/keys_ahead.h"
 
@@ -57,10 +58,24 @@ bool changes_client(const CommandRow& row) {
 
 void DataSession::prepare(std::span<const Args> requests) {
   static_assert(RequestParser::kBatchMax <= kKeysAhead);
+  const bool has_shards = sees_one_redis();
+  if (has_shards) cluster_.look_ahead(requests, submitted_count_ == 0);
+  has_short_pipeline_ = has_shards && requests.size() > 1 && cluster_.is_short();
   if (requests.size() < 2) return shard_.store().read_ahead({});
   std::array<ComingKey, kKeysAhead> keys;
   for (std::size_t i = 0; i < requests.size(); ++i) keys[i] = coming_key(requests[i], client().database);
   shard_.store().read_ahead(std::span(keys).first(requests.size()));
+}
+
+bool DataSession::sees_one_redis() const {
+  const TopologyPtr& topology = placement_.topology().current();
+  if (topology == nullptr || topology->shards.size() < 2 || client().knows_cluster) return false;
+  return has_foreign_keys_ || !shard_.cluster_hosts().has(client().address.host);
+}
+
+bool DataSession::covers_cluster(const CommandRow& row) const {
+  if (row.routing != Routing::kScatter || row.has(kAdminFlag) || !sees_one_redis()) return false;
+  return !is_about_all_keys(row) || (!client().database.is_whole() && !shard_.accepts_all_keys());
 }
 
 bool DataSession::must_wait(const CommandRow& row) {
@@ -168,12 +183,15 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 // - Earlier commands of the client were forwarded.
 // - The keys may be on several shards. This cannot happen in an unsharded database, and a client that knows
 //   Redis Cluster gets an error instead.
+// - The command belongs to a short pipeline, and has to wait for the earlier commands on other slots.
 // - The command is a push. The forwarding pipeline makes a push wait for earlier writes on other shards, but
 //   the pipeline does not know the writes that were submitted to the replica.
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
-         (row.routing == Routing::kScatter && client().tenant != nullptr) || is_push_after_forwarded(row) ||
+         (row.routing == Routing::kScatter && client().tenant != nullptr) || covers_cluster(row) ||
+         (orders_slots() && !client().database.is_whole() && !shard_.accepts_all_keys()) ||
+         is_push_after_forwarded(row) ||
          ((row.routing == Routing::kSplit || row.has(kPush)) && placement_.ownership().count() < kSlotCount &&
           !client().database.is_whole() && !client().knows_cluster);
 }
@@ -193,14 +211,17 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
                          places_database_0(placement_.topology().current()->shards);
   const bool is_elsewhere = is_placed ? !shard_.accepts_all_keys()
                                       : is_of_one_shard(row, database) && !placement_.ownership().owns(home);
-  if (client().tenant != nullptr) {
-    // A tenant's command, such as FLUSHALL, may concern other shards, too.
+  // A tenant's command, such as FLUSHALL, may concern other shards, too.
+  if (client().tenant != nullptr || covers_cluster(row)) {
     own_slots_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   const bool leads = shard_.leads() && !shard_.follows() && !is_elsewhere;
   const Shard* own = !leads && forwarder_.can_forward() ? forwarder_.own_shard() : nullptr;
-  if (is_elsewhere && forwarder_.can_forward()) return forward(row, args);
+  if (forwarder_.can_forward() && (is_elsewhere || (!cluster_.idle() && orders_slots()))) {
+    own_slots_in_pipeline_ = own_slots_in_pipeline_ || !is_elsewhere || is_placed;
+    return forward(row, args);
+  }
   if (leads || may_answer_as_follower(row) || (own == nullptr && row.is_read_only())) {
     Call call = make_call(row, args, database);
     return execute_locally(call);
@@ -222,8 +243,11 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
   // If this command has waited for a commit, each further command on several keys would wait for another one.
   // The forwarding pipeline avoids these waits.
-  const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || is_push_after_forwarded(row)) &&
-                                submitted_count_ == 0 && !client().knows_cluster && forwarder_.can_forward();
+  const bool is_spread = !client().database.is_whole() && !shard_.accepts_all_keys();
+  const bool must_keep_order = ((has_short_pipeline_ && is_spread) || !cluster_.idle()) && orders_slots();
+  const bool goes_by_pipeline =
+      (std::exchange(has_held_command_, false) || is_push_after_forwarded(row) || must_keep_order) &&
+      submitted_count_ == 0 && !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
@@ -243,9 +267,20 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const bool is_split = row.routing == Routing::kSplit && row.id != CommandId::kWatch;
   // A command with a stamp may have begun as a transaction across shards before, and must find that transaction.
   const bool has_all_keys = shard_.accepts_all_keys() && call.stamp->session == 0;
+  // A client that knows Redis Cluster may have an old map of the slots, and sends a script without keys anywhere.
+  if (has_shards && !is_owned && !row.has(kInternal) && !placement_.ownership().has_owned(first))
+    has_foreign_keys_ = true;
+  // Only the pipeline can send a script again that turns out to need all keys.
+  const bool may_reach_further =
+      has_shards && !client().knows_cluster && (row.keys.patterns || is_transaction(row));
+  const KeyReach reach = may_reach_further ? reach_of(row, args, /*on_copies=*/false) : KeyReach::kNamedKeys;
+  const bool may_need_all_keys =
+      reach == KeyReach::kAllDatabases ||
+      (is_spread && (reach == KeyReach::kAllKeys || (runs_scripts(row) && sees_one_redis())));
   if (has_shards && call.spans_slots && redirects && (!is_split || !is_owned)) {
     replies().error(kCrossSlot);
-  } else if (has_shards && !has_all_keys && needs_atomic(row, args, !call.spans_slots)) {
+  } else if (may_need_all_keys ||
+             (has_shards && !has_all_keys && needs_atomic(row, args, !call.spans_slots))) {
     forward_in_order(call);
   } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
                                   !goes_by_pipeline && (shard_.leads() || may_answer_as_follower(row)))) {

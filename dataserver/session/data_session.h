@@ -5,7 +5,8 @@
 // which may be this server's own shard. While there is no topology, the shard's log supplies the addresses of
 // the replicas. A client that has shown that it knows Redis Cluster gets -MOVED instead of being forwarded.
 //
-// Commands on the whole keyspace (SCAN, DBSIZE, …) apply to this shard's keys, as at a node of Redis Cluster.
+// Commands on the whole keyspace (SCAN, DBSIZE, …) cover the cluster. For a client that knows Redis Cluster,
+// they apply to this shard's keys, as at a node of Redis Cluster.
 #pragma once
 
 #include "cluster/users/user_keeper.h"
@@ -90,6 +91,12 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   // Returns true if the command might have to be forwarded instead of being executed here.
   bool may_be_forwarded(const CommandRow& row);
   bool is_push_after_forwarded(const CommandRow& row) const;
+  // Returns true if the client takes this server for a single Redis, although the cluster has several shards.
+  bool sees_one_redis() const;
+  // Returns true if the command is for all shards, and this client expects it to reach them all.
+  bool covers_cluster(const CommandRow& row) const;
+  // Returns true if the client's commands on different slots have to take effect in their order at present.
+  bool orders_slots() const { return cluster_.is_short() && sees_one_redis(); }
   void forward(const CommandRow& row, Args args);
   // Forwards a command as soon as the replica has answered all earlier commands of this client.
   void forward_in_order(const Call& call);
@@ -115,6 +122,10 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   // True if the next command had to wait for the replica's replies, because the command publishes a message,
   // names several keys or pushes an element.
   bool has_held_command_ = false;
+  // True if a command on another shard's keys has been forwarded, which a client that knows Redis Cluster avoids.
+  bool has_foreign_keys_ = false;
+  // True if the client has sent several commands at once, which must take effect in their order on all shards.
+  bool has_short_pipeline_ = false;
   // The topology version at the last time when this client had no forwarded command in flight.
   TopologyVersion pipeline_version_;
   // The number of commands that were submitted to the replica and have not been answered yet.

@@ -6,6 +6,7 @@
 #include "cluster/upstream/request.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/command/offers.h"
 #include "common/command/wait_time.h"
 #include "common/resp/memory_errors.h"
@@ -222,6 +223,10 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   const CommandRow& row = *call.row;
   if (row.group == CommandGroup::kPubsub) {
     parts_.channels.answer(call, reply);
+  } else if (row.id == CommandId::kSetClusterHost) {
+    for (std::size_t i = 1; i + 1 < call.args.size(); i += 2)
+      shard_.cluster_hosts().add(call.args[i], parse_int64(call.args[i + 1]).value_or(0));
+    reply.ok();
   } else if (!row.is_for_shards() || row.id == CommandId::kSetParameters) {
     parts_.control.execute(call, reply);
   } else if (is_merged_by_keys(row)) {

@@ -122,6 +122,7 @@ bool PeerSession::lacks_atomic(const CommandMessage& message, const Call& call) 
     return false;
   const CommandRow& row = *call.row;
   return needs_atomic(row, call.args, !call.spans_slots) ||
+         (!is_atomic(row) && reach_of(row, call.args, /*on_copies=*/false) != KeyReach::kNamedKeys) ||
          (call.spans_slots && row.has(kBlocking) && row.id != CommandId::kOffer);
 }
 
@@ -132,7 +133,7 @@ bool PeerSession::lacks_atomic(const CommandMessage& message, const Call& call) 
 // `refused_clients_`, and all its commands are refused until the sender uses a newer topology.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
   const bool was_refused = refused_clients_.contains(message.client);
-  const bool may_span_slots = call.spans_slots || call.row->keys.patterns;
+  const bool may_span_slots = call.spans_slots || call.row->keys.patterns || is_transaction(*call.row);
   if (!was_refused && !(may_span_slots && lacks_atomic(message, call)) &&
       placement_.owned_since(call, message.version))
     return true;

@@ -33,6 +33,10 @@ class UsageGauge {
   void set_copied(CopiedKey key) {
     if (usage_) usage_->copied = std::move(key);
   }
+  // Adds a script that often locks all keys. Must be called after sample(), which resets the value.
+  void set_locking_script(std::string name) {
+    if (usage_) usage_->locking_script = std::move(name);
+  }
   // Adds the reason why the last backup failed. Must be called after sample(), which resets the value.
   void set_backup_failure(const std::string& why) {
     constexpr std::size_t kBytesMax = 500;  // The text is sent in every pong.

@@ -46,7 +46,7 @@ bool is_local_to_server(const CommandRow& row) {
   if (row.routing != Routing::kScatter)
     return !row.is_for_shards() || row.id == CommandId::kSendMessage || is_archive_request(row);
   return (row.group == CommandGroup::kScripting && !row.is_write()) || row.has(kPubSub) ||
-         row.id == CommandId::kSetParameters;
+         row.id == CommandId::kSetParameters || row.id == CommandId::kSetClusterHost;
 }
 
 // Returns true if a read of the whole keyspace may meet a key that has expired at `now`, but had not expired

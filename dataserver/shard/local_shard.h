@@ -19,6 +19,7 @@
 #include "dataserver/scripts/long_work.h"
 #include "dataserver/scripts/script_engine.h"
 #include "dataserver/shard/call.h"
+#include "dataserver/shard/cluster_hosts.h"
 #include "dataserver/shard/lock_gate.h"
 #include "dataserver/shard/memory_limit.h"
 #include "dataserver/shard/placement.h"
@@ -76,6 +77,7 @@ class LocalShard {
   MemoryLimit& memory() { return memory_; }
   // Returns the queue in which commands wait for slots that transactions have locked.
   LockGate& locks() { return locks_; }
+  ClusterHosts& cluster_hosts() { return cluster_hosts_; }
   ShardClock& clock() { return clock_; }
   MicrosecondClock& microseconds() { return microseconds_; }
   // Returns the object that runs scripts in time slices, so that they do not stall the event loop.
@@ -255,6 +257,7 @@ class LocalShard {
   ScriptEngine scripts_;
   Placement placement_{options_, state_.moves(), observers_};
   LockGate locks_{world_, *this, state_.locks(), options_.deadline};
+  ClusterHosts cluster_hosts_;
   // The Call::noloop_client of the command that run() is executing, or 0.
   std::uint64_t noloop_client_ = 0;
   bool has_lost_directory_ = false;

@@ -4,6 +4,7 @@
 #include <bitset>
 
 #include "common/base/bug.h"
+#include "common/command/key_reach.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/shard/local_shard.h"
 
@@ -21,10 +22,13 @@ bool keeps_senders_order(const CommandRow& row) {
   return row.is_for_shards() && !row.has(kPubSub) && !row.passes_scripts() && !is_archive_request(row);
 }
 
-template <typename Predicate>
-bool any_slot_of(const Call& call, Predicate holds) {
-  if (call.slot) return holds(*call.slot);
-  return std::ranges::any_of(call.keys, [&](std::uint32_t at) { return holds(slot_of(call.args[at])); });
+LockNames names_of(const Call& call) {
+  return awaited_locks(*call.row, call.args, call.database);
+}
+
+// A read whose reply is kept enters the log as a write.
+bool passes_read_locks(const Call& call) {
+  return call.row->is_read_only() && call.stamp->session == 0 && !call.row->has(kBlocking);
 }
 
 }  // namespace
@@ -45,19 +49,19 @@ bool LockGate::blocks(const Call& call) const {
   const LockScope scope = scope_of(call);
   if (scope != LockScope::kOfKeys)
     return scope == LockScope::kAll && (locks_.any() || !pending_locks_.empty());
-  return any_slot_of(call, [this](Slot slot) { return is_closed(slot); });
+  const LockNames names = names_of(call);
+  return pending_locks_.overlaps(names) || locks_.holds_up(names, passes_read_locks(call));
 }
 
 bool LockGate::is_locked(const Call& call) const {
   const LockScope scope = scope_of(call);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll && locks_.any();
-  return any_slot_of(call, [this](Slot slot) { return locks_.locked_since(slot).has_value(); });
+  return locks_.holds_up(names_of(call), passes_read_locks(call));
 }
 
-bool LockGate::blocks_lock(std::span<const Slot> slots) const {
-  return waiters_for_all_slots_ > 0 || std::ranges::any_of(slots, [this](Slot slot) {
-           return is_closed(slot) || waiters_by_slot_.contains(slot);
-         });
+bool LockGate::blocks_lock(std::span<const LockName> names) const {
+  return waiters_for_all_slots_ > 0 || pending_locks_.overlaps(names) || awaited_.overlaps(names) ||
+         locks_.holds_up(names);
 }
 
 // The margin lets the refusal reach the sender before the sender gives up and reports an unknown outcome.
@@ -83,11 +87,10 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) const {
   const LockScope scope = scope_of(call);
   // A command without keys is treated as needing all slots. A hand-over of slots must wait for such a
   // command, even if the command only waits behind another command of its sender.
-  Waiter waiter{.sender = call.sender, .is_for_all = scope == LockScope::kAll || call.keys.empty()};
-  for (const std::uint32_t at : call.keys) waiter.slots.push_back(slot_of(call.args[at], call.database));
-  std::ranges::sort(waiter.slots);
-  waiter.slots.erase(std::unique(waiter.slots.begin(), waiter.slots.end()), waiter.slots.end());
-  return waiter;
+  return {.sender = call.sender,
+          .names = names_of(call),
+          .is_read = passes_read_locks(call),
+          .is_for_all = scope == LockScope::kAll || call.keys.empty()};
 }
 
 LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
@@ -95,7 +98,7 @@ LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
   ++waiters_and_pending_locks_;
   if (waiter.sender) ++waiters_by_sender_[*waiter.sender];
   if (waiter.is_for_all) ++waiters_for_all_slots_;
-  for (const Slot slot : waiter.slots) ++waiters_by_slot_[slot];
+  awaited_.add(waiter.names);
   if (is_overdue(waiter)) release_soon();
   waiters_[ticket] = {std::move(waiter), world_.clock.turn_time()};
   return ticket;
@@ -107,15 +110,14 @@ LockGate::Waiter LockGate::extract_waiter(Ticket ticket) {
   if (waiter.sender) count_down(waiters_by_sender_, *waiter.sender);
   if (waiter.sender && !waiters_by_sender_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
   if (waiter.is_for_all) --waiters_for_all_slots_;
-  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
+  awaited_.remove(waiter.names);
   return waiter;
 }
 
-void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
+void LockGate::narrow(Ticket ticket, LockNames names) {
   Waiter& waiter = waiters_.at(ticket);
-  for (const Slot slot : slots) ++waiters_by_slot_[slot];
-  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
-  waiter.slots = slots;
+  awaited_.add(names);
+  awaited_.remove(std::exchange(waiter.names, std::move(names)));
   waiter.may_overtake_waiters = true;
   release_soon();
 }
@@ -136,7 +138,7 @@ void LockGate::expire(Ticket ticket) {
 
 bool LockGate::needs_closed_slot(const Waiter& waiter) const {
   if (waiter.is_for_all) return locks_.any() || !pending_locks_.empty();
-  return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_closed(slot); });
+  return pending_locks_.overlaps(waiter.names) || locks_.holds_up(waiter.names, waiter.is_read);
 }
 
 bool LockGate::is_overdue(const Waiter& waiter) const {
@@ -147,17 +149,25 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
   return !waiter.waits_for_stuck_locks && needs_stuck_slot(waiter);
 }
 
-bool LockGate::is_stuck(Slot slot) const {
-  const std::optional<UnixMs> since = locks_.locked_since(slot);
-  return since && *since < shard_.log_time() - (deadline_ + overload_grace()).count() &&
-         !is_locked_by_long_transaction(slot);
+UnixMs LockGate::stuck_before() const {
+  return shard_.log_time() - (deadline_ + overload_grace()).count();
+}
+
+bool LockGate::is_stuck(const SlotLock& lock) const {
+  return lock.time < stuck_before() && !long_work_started_at_.contains(lock.claim.attempt);
+}
+
+bool LockGate::is_stuck(LockName name) const {
+  const std::optional<UnixMs> since = locks_.locked_since(name);
+  return since && *since < stuck_before() && !is_locked_by_long_transaction({&name, 1});
 }
 
 bool LockGate::needs_stuck_slot(const Waiter& waiter) const {
   if (waiter.is_for_all)
-    return std::ranges::any_of(locks_.locks(),
-                               [this](const auto& one) { return is_stuck(one.second->claim.slots.front()); });
-  return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_stuck(slot); });
+    return std::ranges::any_of(locks_.locks(), [this](const auto& one) { return is_stuck(*one.second); });
+  return std::ranges::any_of(waiter.names, [&](LockName name) {
+    return is_stuck(name) && locks_.holds_up({&name, 1}, waiter.is_read);
+  });
 }
 
 void LockGate::release_soon() {
@@ -181,11 +191,11 @@ void LockGate::release_ready_waiters() {
     const bool follows_other =
         !queued.sender && !queued.may_overtake_waiters && queued.until != MonoTime::max() &&
         (holds_all ||
-         std::ranges::any_of(queued.slots, [&](Slot slot) { return held_slots.test(slot.value); }));
+         std::ranges::any_of(queued.names, [&](LockName name) { return held_slots.test(name.slot.value); }));
     const bool is_free = !follows_other && !needs_closed_slot(queued);
     if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
       if (queued.sender) held_senders.insert(*queued.sender);
-      for (const Slot slot : queued.slots) held_slots.set(slot.value);
+      for (const LockName name : queued.names) held_slots.set(name.slot.value);
       holds_all = holds_all || queued.is_for_all;
       continue;
     }
@@ -215,32 +225,36 @@ std::chrono::milliseconds LockGate::overload_grace() const {
   return deadline_ * (is_overloaded ? limits::kOverloadDeadlines : 0);
 }
 
-bool LockGate::is_locked_by_long_transaction(Slot slot) const {
-  return std::ranges::any_of(long_work_started_at_, [this, slot](const auto& one) {
+bool LockGate::is_locked_by_long_transaction(std::span<const LockName> names) const {
+  return std::ranges::any_of(long_work_started_at_, [this, names](const auto& one) {
     const auto held = locks_.locks().find(one.first);
-    return held != locks_.locks().end() && std::ranges::binary_search(held->second->claim.slots, slot);
+    if (held == locks_.locks().end()) return false;
+    const LockClaim& claim = held->second->claim;
+    const auto is_in_slots = [&claim](LockName name) {
+      return std::ranges::binary_search(claim.slots, name.slot);
+    };
+    return claim.keys.empty() ? std::ranges::any_of(names, is_in_slots) : overlap(claim.keys, names);
   });
 }
 
 void LockGate::extend_waits() {
   for (auto& [ticket, waiter] : waiters_) {
     if (!waiter.may_wait_longer()) continue;
-    if (waiter.is_for_all ||
-        std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_locked_by_long_transaction(slot); }))
+    if (waiter.is_for_all || is_locked_by_long_transaction(waiter.names))
       waiter.until = std::max(waiter.until, world_.clock.turn_time() + deadline_ / 2);
   }
 }
 
 // --- steps that have been submitted to the log ---
 
-void LockGate::begin_lock(std::span<const Slot> slots) {
+void LockGate::begin_lock(std::span<const LockName> names) {
   ++waiters_and_pending_locks_;
-  for (const Slot slot : slots) ++pending_locks_[slot];
+  pending_locks_.add(names);
 }
 
-void LockGate::end_lock(std::span<const Slot> slots) {
+void LockGate::end_lock(std::span<const LockName> names) {
   --waiters_and_pending_locks_;
-  for (const Slot slot : slots) count_down(pending_locks_, slot);
+  pending_locks_.remove(names);
 }
 
 void LockGate::end_commit(Slot slot) {
@@ -260,9 +274,9 @@ bool LockGate::is_ready_for_hand_over() const {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
   // A transaction command that the leader has executed, but not committed yet, still counts as pending here.
-  return waiters_for_all_slots_ == 0 && !meets(waiters_by_slot_) && !meets(pending_locks_) &&
-         !meets(pending_commits_) && shard_.applied() >= unknown_outcome_index_ &&
-         (locks_.empty() || (locks_.pinned() & closed).none());
+  return waiters_for_all_slots_ == 0 && !awaited_.has_any_unit(closed) &&
+         !pending_locks_.has_any_unit(closed) && !meets(pending_commits_) &&
+         shard_.applied() >= unknown_outcome_index_ && (locks_.empty() || (locks_.pinned() & closed).none());
 }
 
 void LockGate::when_clear(std::function<void()> done) {
@@ -282,6 +296,7 @@ void LockGate::tick() {
   if (overload_grace().count() > 0 && shard_.leads() &&
       (!waiters_by_sender_.empty() || !locks_.outcomes().empty()))
     long_work_until_ = world_.clock.listening_time() + deadline_;
+  shard_.state().marks().stop_if_idle(shard_.log_time());
   if (!shard_.is_durable() && !locks_.empty()) shard_.state().locks().advance(shard_.log_time());
   release_if_needed();
 }

@@ -1,10 +1,10 @@
-// LockGate keeps commands out of the slots that transactions across shards have locked. A slot is closed from
-// the moment a LOCK is submitted until its UNLOCK is applied. Meanwhile, commands on the slot wait here,
+// LockGate keeps commands away from the keys that transactions across shards have locked. A key is closed from
+// the moment a LOCK is submitted until its UNLOCK is applied. Meanwhile, commands on the key wait here,
 // before they enter the log.
 //
 // A waiting command holds up the later commands of its sender, which preserves their order. It also holds up
-// later LOCKs of its slots, so that it cannot starve. A command that has waited too long is released, and is
-// refused if the slot is still locked.
+// later LOCKs of its keys, so that it cannot starve. A command that has waited too long is released, and is
+// refused if the key is still locked.
 //
 // Only a leader has waiters. The LocalShard owns the only instance.
 #pragma once
@@ -17,6 +17,7 @@
 #include "common/base/guard.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
+#include "dataserver/replica/lock_counts.h"
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/shard/call.h"
 #include "dataserver/shard/shard_observer.h"
@@ -36,7 +37,9 @@ class LockGate final : public ShardObserver {
     // The client whose commands must stay in order. Nullopt if the waiter belongs to no client, as for the
     // LOCK of a transaction.
     std::optional<std::uint64_t> sender;
-    std::vector<Slot> slots;
+    LockNames names;
+    // True if the waiter passes the locks that only read.
+    bool is_read = false;
     // True if the waiter needs all slots.
     bool is_for_all = false;
     // True if the waiter keeps waiting even when a lock has been held for longer than --deadline. See
@@ -61,22 +64,25 @@ class LockGate final : public ShardObserver {
 
   // Returns true if any command may have to wait.
   bool is_active() const { return waiters_and_pending_locks_ != 0 || locks_.any(); }
-  // Returns true if the slot is locked, or if a LOCK for it has been submitted to the log.
+  // Returns true if a key of the slot is locked, or if a LOCK for one has been submitted to the log.
   bool is_closed(Slot slot) const {
-    return pending_locks_.contains(slot) || locks_.locked_since(slot).has_value();
+    return pending_locks_.overlaps(LockName::whole(slot)) ||
+           locks_.locked_since(LockName::whole(slot)).has_value();
   }
   // Returns true if the command must wait. Precondition: Dispatcher::find_keys has been called.
   bool blocks(const Call& call) const;
   // Returns true if the command would meet a lock if it were executed now. The precondition is as for
   // blocks().
   bool is_locked(const Call& call) const;
-  // Returns true if a LOCK of these slots must wait.
-  bool blocks_lock(std::span<const Slot> slots) const;
+  // Returns true if a LOCK of these names must wait.
+  bool blocks_lock(std::span<const LockName> names) const;
 
   std::chrono::milliseconds deadline() const { return deadline_; }
-  // Returns true if the slot has been locked for longer than --deadline, and neither a long-running
-  // transaction nor overload explains the delay.
-  bool is_stuck(Slot slot) const;
+  // Returns true if the lock is older than --deadline, and neither a long-running transaction nor overload
+  // explains the delay.
+  bool is_stuck(const SlotLock& lock) const;
+  // Returns true if such a lock covers a key under this name.
+  bool is_stuck(LockName name) const;
   // Returns the time until which a command may wait if it must be answered by the log time `deadline`. The
   // wait is limited to --deadline plus `extra`.
   MonoTime wait_limit_for(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
@@ -87,9 +93,8 @@ class LockGate final : public ShardObserver {
   Waiter waiter_for(const Call& call) const;
   // Adds a waiter. A waiter that is added again with its previous `ticket` keeps its place in the queue.
   Ticket add(Waiter waiter, Ticket ticket = 0);
-  // Makes a waiting LOCK of a transaction wait only for the locks on `slots`, which are a subset of the slots
-  // that it wants.
-  void narrow(Ticket ticket, const std::vector<Slot>& slots);
+  // Makes a waiting LOCK of a transaction wait only for the locks on `names`, which are a subset of those that it wants.
+  void narrow(Ticket ticket, LockNames names);
   // Removes the waiter without calling it. Does nothing if the waiter has already left.
   void remove(Ticket ticket);
   // Makes a command time out now. All other commands of its sender time out, too, so that they keep their
@@ -113,9 +118,9 @@ class LockGate final : public ShardObserver {
   // Returns true if proxies should extend the deadlines of the commands that they have sent to this server.
   bool has_long_work() const { return world_.clock.listening_time() < long_work_until_; }
 
-  // Records that a LOCK of these slots has been submitted to the log. end_lock() must follow.
-  void begin_lock(std::span<const Slot> slots);
-  void end_lock(std::span<const Slot> slots);
+  // Records that a LOCK of these names has been submitted to the log. end_lock() must follow.
+  void begin_lock(std::span<const LockName> names);
+  void end_lock(std::span<const LockName> names);
   // Records that the COMMIT of a transaction has been submitted to the log. `slot` is the slot that stores
   // the transaction's outcome. end_commit() must follow.
   void begin_commit(Slot slot) { ++pending_commits_[slot]; }
@@ -162,7 +167,9 @@ class LockGate final : public ShardObserver {
   bool is_overdue(const Waiter& waiter) const;
   // Returns true if one of the waiter's slots has been locked for too long. See is_stuck().
   bool needs_stuck_slot(const Waiter& waiter) const;
-  bool is_locked_by_long_transaction(Slot slot) const;
+  bool is_locked_by_long_transaction(std::span<const LockName> names) const;
+  // Returns the time before which a lock must have been taken to count as stuck.
+  UnixMs stuck_before() const;
   // Extends the timeouts of the commands that wait for a long-running transaction.
   void extend_waits();
   bool is_ready_for_hand_over() const;
@@ -179,12 +186,12 @@ class LockGate final : public ShardObserver {
   std::set<std::uint64_t> expired_senders_;
   // The number of waiters of each sender.
   std::map<std::uint64_t, std::size_t> waiters_by_sender_;
-  // The number of waiters for each slot.
-  std::map<Slot, std::size_t> waiters_by_slot_;
+  // The names of all waiters.
+  LockCounts awaited_;
   // The number of waiters that need all slots.
   std::size_t waiters_for_all_slots_ = 0;
-  // The number of submitted LOCKs for each slot.
-  std::map<Slot, std::size_t> pending_locks_;
+  // The names of the submitted LOCKs.
+  LockCounts pending_locks_;
   // The number of submitted COMMITs, by the slot that stores the transaction's outcome.
   std::map<Slot, std::size_t> pending_commits_;
   // Until this log index is applied, a transaction command with an unknown outcome may still take effect.

@@ -162,7 +162,7 @@ bool MemoryLimit::is_full() const {
 // be evicted, and the UNLOCK may be queued behind a command that waits for eviction.
 bool MemoryLimit::is_far_above_limit() const {
   std::uint64_t used = store_.used_bytes();
-  for (const auto& [slot, time] : store_.stopped_slots()) used -= store_.slot_bytes(slot);
+  store_.stopped().for_each_slot([&](Slot slot) { used -= store_.slot_bytes(slot); });
   return can_evict() && used > bytes_max() + bytes_max() / limits::kOverMemoryPart &&
          (store_.freeing_bytes() > 0 || store_.size() > 1);
 }

@@ -38,6 +38,7 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   for_each_unit(ours & ready & ~owned_,
                 [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });
   owned_ = ours & ready;
+  ever_assigned_ |= ours;
   awaited_ = ours & ~ready;
   // The shift discards the bits of the unsharded databases, so that only slots are counted.
   count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());

@@ -24,6 +24,8 @@ class Ownership {
   void update(const Topology& topology, const Address& self, const SlotSet& ready = SlotSet().set());
 
   bool owns(Slot slot) const { return owned_[unit_of(slot)]; }
+  // Returns true if a topology has assigned the slot to this server at some time since its start.
+  bool has_owned(Slot slot) const { return ever_assigned_[unit_of(slot)]; }
   // Returns true if the topology assigns the slot to this server, but the slot is not ready yet. Clients must
   // then wait instead of being redirected.
   bool is_awaited(Slot slot) const { return awaited_[unit_of(slot)]; }
@@ -53,6 +55,7 @@ class Ownership {
  private:
   SlotSet owned_;
   SlotSet awaited_;
+  SlotSet ever_assigned_;
   TenantTable tenants_;
   std::array<TopologyVersion, kUnitCount> since_{};
   TopologyVersion latest_;   // The highest version in `since_`.

@@ -1,7 +1,7 @@
 # The subfolders form one library. They depend on each other, and a whole build compiles them as one batch, so that the
 # compiler can inline the keyspace and the allocator into the types.
 ringhold_library(rh_store
-  SOURCES types/string/bitmaps.cpp keyspace/changed_keys.cpp types/list/chunked_list.cpp types/list/chunked_list_blocks.cpp
+  SOURCES types/string/bitmaps.cpp keyspace/change_marks.cpp keyspace/changed_keys.cpp types/list/chunked_list.cpp types/list/chunked_list_blocks.cpp
           memory/counted_heap.cpp keyspace/deadline_marks.cpp keyspace/deadline_ranges.cpp types/documents.cpp keyspace/dropped_tables.cpp
           keyspace/earlier_deadlines.cpp types/element.cpp keyspace/entry.cpp keyspace/entry_packed.cpp keyspace/entry_table.cpp
           memory/eviction_pool.cpp memory/eviction_sampler.cpp memory/evictor.cpp store_expiry.cpp

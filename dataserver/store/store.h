@@ -48,6 +48,7 @@
 #include "dataserver/store/keyspace/occupied_slots.h"
 #include "dataserver/store/keyspace/random_sequence.h"
 #include "dataserver/store/keyspace/scan_position.h"
+#include "dataserver/store/keyspace/stopped_times.h"
 #include "dataserver/store/keyspace/value_edits.h"
 #include "dataserver/store/memory/counted_heap.h"
 #include "dataserver/store/memory/eviction.h"
@@ -162,8 +163,9 @@ class Store {
   // Like find, but a large hash may keep due fields other than `fields`. The caller must not look at those.
   Place find_lazily(std::string_view key, UnixMs now, Use use, HashedKey& hashed, NamedFields fields = {});
   // Fields with a deadline up to this time are absent for a command at `now`.
-  UnixMs fields_due_by(Slot slot, UnixMs now) const {
-    return std::min(expiry_time(database_of(slot), now), due_by(time_in(slot, kept_after_)));
+  UnixMs fields_due_by(const HashedKey& key, UnixMs now) const {
+    return std::min(expiry_time(database_of(key.slot), now),
+                    due_by(stopped_.time_of(key.bytes, key.slot, kept_after_)));
   }
   // Whatever its time says, and without being used; null: there is none.
   const Entry* peek(const HashedKey& key) const;
@@ -179,16 +181,11 @@ class Store {
   // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
   void keep_due_in(const std::bitset<kUnitCount>& units);
 
-  // Time stands still at `time` in the slot, until resume_time(): a key that is due later may be absent for a
-  // read, but stays, and none is evicted.
-  void stop_time(Slot slot, UnixMs time);
-  void resume_time(Slot slot) { stopped_.erase(slot); }
-  const std::map<Slot, UnixMs>& stopped_slots() const { return stopped_; }
-  // Keys of the slot that are due by the result may be removed at `now`.
-  UnixMs time_in(Slot slot, UnixMs now) const {
-    const auto stopped = stopped_.find(slot);
-    return stopped == stopped_.end() ? now : std::min(now, stopped->second);
-  }
+  // Time stands still at `time` for the keys under this name, until resume_time(): a key that is due later may
+  // be absent for a read, but stays, and none is evicted.
+  void stop_time(LockName name, UnixMs time);
+  void resume_time(LockName name) { stopped_.resume(name); }
+  const StoppedTimes& stopped() const { return stopped_; }
   // While these databases are being loaded, FLUSHALL fails and no key is evicted: see is_loading().
   void set_loading(DatabaseSet databases) { loading_ = databases; }
   // The keys of these databases do not expire: only the source of an import may remove them.
@@ -469,6 +466,11 @@ class Store {
   const StoreStats& stats() const { return stats_; }
   hyperloglog::CountCache& count_cache() { return count_cache_; }
   void reset_stats() { stats_ = {}; }
+  // Takes back the hits and misses since stats() returned `before`.
+  void forget_lookups(const StoreStats& before) {
+    stats_.hits = before.hits;
+    stats_.misses = before.misses;
+  }
   // Adds to the statistics of evicted keys. A durable shard calls it, too, since it evicts by deleting keys.
   void count_evicted(std::uint64_t keys) { stats_.evicted += keys; }
   const StoreOptions& options() const { return options_; }
@@ -572,7 +574,7 @@ class Store {
   [[gnu::noinline]] void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
   bool is_kept(Slot slot) const {
     return held_.has(database_of(slot)) || (kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]) ||
-           stopped_.contains(slot);
+           stopped_.has_slot(slot);
   }
   void clear_slot(Slot slot);
   void clear_slots(std::uint32_t first, std::uint32_t end);
@@ -657,7 +659,7 @@ class Store {
   DatabaseSet held_;
   ReleaseLevel level_ = kOwnLevel;
   FlushWitness* flush_witness_ = nullptr;
-  std::map<Slot, UnixMs> stopped_;
+  StoppedTimes stopped_;
   UnixMs ages_valid_until_ = 0;  // 0: no time is known yet
   struct Aging {
     UnixMs began;

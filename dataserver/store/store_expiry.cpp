@@ -13,7 +13,7 @@ namespace ringhold {
 
 Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named) {
   const UnixMs time = expiry_time(database_of(key.slot), now);
-  const UnixMs kept_after = due_by(time_in(key.slot, kept_after_));
+  const UnixMs kept_after = due_by(stopped_.time_of(key.bytes, key.slot, kept_after_));
   // A dry run of a write must not see the key as expired, because the log may not have reached this time yet.
   if (is_on_trial() && has_passed(first_deadline(*place.entry), time)) refuse_change();
   if (place.entry->is_due(time)) {
@@ -24,7 +24,7 @@ Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const Nam
     return miss(key.bytes, key.slot, use);
   }
   if (!place.entry->has_field_deadlines()) return hit(place, now, use);
-  const UnixMs fields_time = fields_due_by(key.slot, now);
+  const UnixMs fields_time = fields_due_by(key, now);
   const std::size_t due = FieldDeadlines(*place.entry).count_due(fields_time);
   if (named != nullptr && due > limits::kDueFieldsAtOnce && !place.entry->is_packed()) {
     // Remove as many expired fields as the command can add, so that writers cannot add fields faster than

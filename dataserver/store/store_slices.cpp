@@ -102,9 +102,10 @@ void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 
-void Store::stop_time(Slot slot, UnixMs time) {
-  stopped_[slot] = time;
-  if (sweeping_ && sweep_.slot == slot.value) sweeping_ = false;
+void Store::stop_time(LockName name, UnixMs time) {
+  stopped_.stop(name, time);
+  if (sweeping_ && unit_of(Slot{static_cast<std::uint16_t>(sweep_.slot)}) == unit_of(name.slot))
+    sweeping_ = false;
 }
 
 void Store::set_held(DatabaseSet databases) {

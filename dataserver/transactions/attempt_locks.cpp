@@ -42,14 +42,15 @@ void AttemptLocks::hand_over_to_outcome() {
 LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
   LockRequest request{
       .step = {{id_, home_.shard.served_shard(), options_.home_slot, plan_.plan_of(0).topology->version,
-                share.slots},
+                share.slots, share.keys, share.only_reads},
                share.only_reads,
                share.watched},
       .copy_bytes_max = std::min<std::uint64_t>(options_.copy_bytes_max, limits::small_copy_bytes),
       .copied = share.copied.all(),
       .probes = share.probes.all(),
       .is_for_group = options_.is_for_group,
-      .measured = share.measured.all()};
+      .measured = share.measured.all(),
+      .disk_need = share.disk_need};
   if (may_wait_for_locks()) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());
@@ -69,7 +70,11 @@ void AttemptLocks::request_lock(std::size_t share) {
       return;
     }
     const ClockOffset clock = clock_offset_of(answer, {sent_at, home.world.clock.now()});
-    on_answer(share, id, {std::move(answer), clock});
+    const std::chrono::milliseconds waited(answer.took_ms -
+                                           std::min(answer.took_ms, answer.answered_after_ms));
+    LockGrant grant{std::move(answer), clock};
+    grant.granted_after = sent_at + waited;
+    on_answer(share, id, std::move(grant));
   };
   home_.steps.send(shard, StepKind::kLock, encode_step(request_for(plan_.shares[share])), answered);
 }

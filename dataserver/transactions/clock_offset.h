@@ -24,6 +24,10 @@ struct LockGrant : StepAnswer {
   // True if the answer came without the copies of the keys, which still have to be fetched. In that case
   // `copy_sizes` lists every key.
   bool lacks_copies = false;
+  // The earliest moment, by the coordinator's clock, at which the shard can have granted the lock.
+  MonoTime granted_after{};
+  // The number of pages of copies that have been fetched from the shard.
+  std::uint64_t pages_sent = 0;
   // The number of bytes that the shard will free because the transaction replaces its keys. See
   // CopyPlan::Share.
   std::uint64_t freed_bytes = 0;

@@ -165,7 +165,12 @@ void Completions::finish_part(Completion& completion, Part& part) {
 }
 
 void Completions::answer_member(Member& member, std::string_view reply_shape) {
-  member.reply = fill_shape(reply_shape, std::exchange(member.replies, {}));
+  // A cache answers like this if it could not record a flush.
+  const auto in_doubt = std::ranges::find_if(
+      member.replies, [](std::string_view one) { return one.starts_with("-UNCERTAIN"); });
+  member.reply = in_doubt != member.replies.end()
+                     ? *in_doubt
+                     : fill_shape(reply_shape, std::exchange(member.replies, {}));
   if (!member.reply || member.has_lost_reply) member.reply = kPartOrReplyLost;
   if (!member.messages.empty())
     shard_.observers().notify(&ShardObserver::on_messages, std::exchange(member.messages, {}));

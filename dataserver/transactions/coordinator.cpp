@@ -33,17 +33,24 @@ KnownCommand Coordinator::as_local_transaction(const Call& call) {
   if (transactions_by_stamp_.contains({stamp.session, stamp.sequence}) ||
       shard_.state().locks().outcome_with(stamp) != nullptr)
     return {};
-  if (shard_.accepts_all_keys()) {
-    // A read would not look for the reply that was kept for it.
-    const bool has_kept_read = inner.row->is_read_only() && shard_.state().records().has(stamp);
-    std::vector<std::uint32_t> keys;
-    const bool is_plain = is_plain_on_keys(*inner.row) && key_positions(*inner.row, inner.args, keys);
-    return is_plain && !has_kept_read ? inner : KnownCommand{};
-  }
-  const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
-  if (!is_transaction(*inner.row) || runs_scripts(*inner.row) ||
-      !std::ranges::all_of(named_slots(*inner.row, inner.args), is_served))
+  // A read would not look for the reply that was kept for it.
+  std::vector<std::uint32_t> keys;
+  if ((inner.row->is_read_only() && shard_.state().records().has(stamp)) || !is_plain_on_keys(*inner.row) ||
+      !key_positions(*inner.row, inner.args, keys))
     return {};
+  if (shard_.accepts_all_keys())
+    return !is_transaction(*inner.row) ||
+                   reach_of(*inner.row, inner.args, /*on_copies=*/false) != KeyReach::kAllDatabases
+               ? inner
+               : KnownCommand{};
+  const auto is_served = [&](std::uint32_t at) {
+    return shard_.placement().ownership().owns(slot_of(inner.args[at]));
+  };
+  if (runs_scripts(*inner.row) || !std::ranges::all_of(keys, is_served)) return {};
+  if (!is_transaction(*inner.row)) {
+    const bool is_pop = inner.row->id == CommandId::kLmpop || inner.row->id == CommandId::kZmpop;
+    return inner.row->routing == Routing::kSplit || is_pop ? inner : KnownCommand{};
+  }
   const Result<TransactionPlan> plan = plan_transaction(inner, topology);
   return plan && !plan->has_copies() ? inner : KnownCommand{};
 }

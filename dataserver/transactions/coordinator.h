@@ -17,7 +17,7 @@ class Coordinator final : public ShardObserver {
  public:
   Coordinator(const World& world, LocalShard& shard, Router& router);
 
-  // Checks whether an ATOMIC command wraps a MULTI block that this shard can execute alone, without locks. If
+  // Checks whether an ATOMIC command wraps a command or MULTI block that this shard can execute alone, without locks. If
   // so, returns the wrapped command. Otherwise returns a command whose row is null.
   KnownCommand as_local_transaction(const Call& call);
   // Starts the transaction that an ATOMIC command wraps. The sender may be answered before this function
@@ -32,6 +32,9 @@ class Coordinator final : public ShardObserver {
   void report_waits(WaitReport& waits) const;
   // Returns the largest key that a transaction has recently copied from this shard, if that key is large.
   CopiedKey large_copy() const { return participant_.large_copy(); }
+
+  // Returns a script that often locks all keys, or an empty string.
+  std::string locking_script() const { return home_.all_keys.locking_script(world_.clock.turn_time()); }
 
   void on_leader_changed() override { tick_soon(); }
   void on_ownership_changed() override { tick_soon(); }

@@ -35,6 +35,7 @@ void CopyFetch::on_page(std::size_t share, StepAnswer answer) {
     return std::exchange(hooks_, {}).failed(share, answer);
   pages_[share].bytes += answer.copies.size();
   pages_[share].packed.push_back(std::move(answer.copies));
+  ++grants_[share].pages_sent;
   if (const Result<void> fits = check_value_fits_target(); !fits)
     return std::exchange(hooks_, {}).refused(fits.error().message);
   if (answer.verdict == StepVerdict::kTaken) {
@@ -49,7 +50,7 @@ void CopyFetch::on_page(std::size_t share, StepAnswer answer) {
 Result<void> CopyFetch::check_value_fits_target() const {
   if (!transfer_) return {};
   const std::size_t bytes = pages_[transfer_->from].bytes;
-  if (bytes > outcome_bytes_max()) return Error{too_many_writes_error()};
+  if (bytes > plan_.plan_of(0).outcome_bytes_max()) return Error{too_many_writes_error(plan_.plan_of(0))};
   return check_part(*plan_.plan_of(0).row, {}, bytes, grants_[transfer_->to]);
 }
 

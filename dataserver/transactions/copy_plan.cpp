@@ -16,7 +16,8 @@ std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
                                                 [](const auto& one) { return is_script(*one.row); });
     for (const TransactionPlan::Command& command : member.command->plan.commands) {
       for (std::size_t i = 0; command.runs_at_home && i < command.keys.size(); ++i) {
-        if (has_script || replaced_key_of(command) != i) keys.insert(command.keys[i]);
+        if (has_script || member.command->plan.locks_all_keys() || replaced_key_of(command) != i)
+          keys.insert(command.keys[i]);
       }
     }
   }

@@ -4,6 +4,8 @@
 
 #include "common/base/text.h"
 #include "common/command/effects.h"
+#include "common/command/scatter_traits.h"
+#include "common/command/script_names.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
 #include "dataserver/backup/value_items.h"
@@ -68,6 +70,7 @@ CopyRun::CopyRun(const Environment& environment, const TransactionPlan& plan, Lo
       writes_by_shard_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     copied_keys_.insert(share.copied.begin(), share.copied.end());
+  if (environment.shards != nullptr) all_keys_.emplace(plan, *environment.shards, store_);
   latest_run_time_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
 }
 
@@ -163,10 +166,38 @@ void CopyRun::measure_changes() {
     writes.peak_growth = std::max(writes.peak_growth, writes.growth);
 }
 
+void CopyRun::fetch_keys(const CommandRow& row, std::span<const std::uint32_t> keys,
+                         CommandContext& context) {
+  if (!all_keys_) return;
+  const std::uint64_t before = store_.live_bytes();
+  if (const Result<void> fetched = all_keys_->fetch_keys_of(row, keys, context); !fetched)
+    fail(fetched.error().message);
+  memory_ceiling_ += store_.live_bytes() - std::min(before, store_.live_bytes());
+  context.bounds.memory_ceiling = memory_ceiling_;
+}
+
+void CopyRun::run_on_all_keys(const CommandRow& row, CommandContext& context) {
+  INVARIANT(all_keys_.has_value());
+  if (!is_flush(row)) {
+    if (const Result<void> read = all_keys_->read(row, context); !read) {
+      fail(read.error().message);
+      context.reply.error(error_);
+    }
+    return;
+  }
+  run_handler(row, context);
+  if (!is_flush_option(context.args.subspan(1))) return;
+  all_keys_->on_flush();
+  const std::uint64_t id = environment_.rng.next() | 1U;
+  for (ShareWrites& writes : writes_by_shard_) writes.writer.add_flush(row, id);
+}
+
 void CopyRun::run(const CommandRow& row, CommandContext& context) {
-  if (!error_.empty()) return context.reply.error(error_);
   std::vector<std::uint32_t> keys;
   if (!key_positions(row, context.args, keys)) keys.clear();
+  if (error_.empty()) fetch_keys(row, keys, context);
+  if (!error_.empty()) return context.reply.error(error_);
+  if (is_about_all_keys(row) || is_flush(row)) return run_on_all_keys(row, context);
   const CommandArguments args = context.args;
   const ClockShifts shifts = prepare(row, keys, context);
   shift_times(shifts, -1);
@@ -186,8 +217,8 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   if (!row.is_read_only() && !keys.empty() && has_changed) {
     const auto is_first_key = [&](std::uint32_t at) { return args[at] == args[keys.front()]; };
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
-    has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
-                                  : record_command(row, args, reply, has_one_key);
+    has_one_key && !has_used_rng_ && !row.keys.patterns ? writes_of(args[keys.front()]).add_command(args)
+                                                        : record_command(row, args, reply, has_one_key);
   } else if (row.id == CommandId::kXreadgroup && keys.size() == 1 && !reply.starts_with('-')) {
     // The read finds nothing at the stream's shard either, but shows there that its consumer is alive.
     writes_of(args[keys.front()]).add_command(args);
@@ -230,10 +261,12 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
 void CopyRun::fail_if_too_large(std::string_view reply) {
   std::size_t bytes = 0;
   for (const ShareWrites& writes : writes_by_shard_) bytes += writes.writer.bytes();
-  if (bytes > outcome_bytes_max()) fail(too_many_writes_error());
+  if (bytes > limits::ordinary_command_bytes_max && bytes > plan_.outcome_bytes_max())
+    fail(too_many_writes_error(plan_));
   if (!is_out_of_memory(reply) && store_.live_bytes() <= memory_ceiling_) return;
   const bool is_by_owners = growth_bytes_max(grants_) < limits::kCopyBytesMax;
-  fail(is_by_owners ? std::string(no_room_error(*plan_.row)) : too_many_writes_error());
+  fail(is_by_owners ? std::string(no_room_error(*plan_.row))
+                    : too_many_copies_error({}, limits::kCopyBytesMax));
 }
 
 std::uint64_t CopyRun::next() {

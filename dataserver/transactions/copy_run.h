@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 
@@ -16,6 +17,7 @@
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/microsecond_clock.h"
 #include "dataserver/commands/sent_message.h"
+#include "dataserver/transactions/all_keys_view.h"
 #include "dataserver/transactions/clock_offset.h"
 #include "dataserver/transactions/transaction_plan.h"
 
@@ -41,6 +43,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
     FunctionLibraries* functions = nullptr;
     const SubscriberCounter* subscribers = nullptr;
     MicrosecondClock* microseconds = nullptr;
+    LockedShards* shards = nullptr;  // Null unless the transaction has locked all keys.
   };
 
   // `grants` and `writes` have one element for each shard of the plan. All references must outlive this
@@ -56,6 +59,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   Result<std::string> execute(RespVersion resp, std::vector<SentMessage>& messages);
 
   bool has(std::string_view key) const override { return copied_keys_.contains(key); }
+  bool has_all_keys() const override { return all_keys_.has_value(); }
   void run(const CommandRow& row, CommandContext& context) override;
   void fail(std::string_view error) override {
     if (error_.empty()) error_ = error;
@@ -75,6 +79,9 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   // difference are omitted.
   using ClockShifts = std::map<std::string_view, std::int64_t>;
 
+  // Fetches the keys of a command that the transaction has not copied yet. Fails the transaction if that is impossible.
+  void fetch_keys(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
+  void run_on_all_keys(const CommandRow& row, CommandContext& context);
   // Sets the command's time, level and limits to values that are valid on all shards of its keys.
   ClockShifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
   // Adds each key's clock difference, multiplied by `sign`, to the expiry times of that key.
@@ -112,6 +119,8 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   std::span<ShareWrites> writes_by_shard_;
   // The names of all copied keys.
   std::set<std::string_view, std::less<>> copied_keys_;
+  std::optional<AllKeysView> all_keys_;  // Set if the transaction has locked all keys.
+
   // The time at which the transaction runs, by the clock of the shard that is furthest ahead.
   UnixMs latest_run_time_ = 0;
   std::uint64_t memory_ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.

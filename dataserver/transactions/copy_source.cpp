@@ -49,7 +49,11 @@ StepAnswer CopySource::answer_to(const CopyStep& step) {
     open.request = step;
     shard_.locks().begin_long_work(step.attempt);
   }
+  if (!step.read.empty())
+    return {.verdict = StepVerdict::kDone,
+            .probe_replies = {reader_.run_probe(step.read, RespVersion::k2, {.lock_time = lock->time})}};
   if (step.page == open.pages_sent) {
+    if (!open.has_more()) open.request = step;
     open.last_page = pack_page(open, lock->time);
     ++open.pages_sent;
   }

@@ -9,6 +9,7 @@
 
 #include "common/base/guard.h"
 #include "dataserver/backup/key_pieces.h"
+#include "dataserver/transactions/locked_key_reader.h"
 #include "dataserver/transactions/step_log.h"
 
 namespace ringhold {
@@ -19,10 +20,13 @@ bool has_stand_in(const Entry& entry);
 
 class CopySource {
  public:
-  CopySource(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), step_log_(log) {}
+  CopySource(Clock& clock, LocalShard& shard, StepLog& log, LockedKeyReader& reader)
+      : clock_(clock), shard_(shard), step_log_(log), reader_(reader) {}
 
   // Answers a COPY request with the page of keys that it asks for.
   void copy(CopyStep step, StepAnswered answered);
+  // Returns that answer at once. Precondition: no script is paused, or the caller is that script.
+  StepAnswer answer_to(const CopyStep& step);
   // Drops the state of each copy whose lock has been released.
   void drop_ended();
   bool empty() const { return open_copies_.empty(); }
@@ -40,7 +44,7 @@ class CopySource {
 
   // Returns the lock that the request names, or null if this leader does not hold that lock.
   const SlotLock* lock_of(const CopyStep& step) const;
-  StepAnswer answer_to(const CopyStep& step);
+
   std::string pack_page(OpenCopy& open, UnixMs lock_time);
   // Removes the last name from `keys`, and returns that key's entry. Returns null if the key does not exist.
   const Entry* pop_key_and_find_entry(std::vector<std::string>& keys, UnixMs lock_time);
@@ -48,6 +52,7 @@ class CopySource {
   Clock& clock_;
   LocalShard& shard_;
   StepLog& step_log_;
+  LockedKeyReader& reader_;
   std::map<std::uint64_t, OpenCopy> open_copies_;  // Keyed by lock token.
   Guard guard_;
 };

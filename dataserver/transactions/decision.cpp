@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/base/text.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
+#include "common/session/outcome.h"
 #include "dataserver/commands/memory_bound.h"
 #include "dataserver/transactions/part_check.h"
 #include "dataserver/transactions/reply_shape.h"
@@ -44,6 +46,37 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   return std::string(reply);
 }
 
+// Decides an LMPOP or ZMPOP. `lengths` has a reply for each key.
+Result<TransactionDecision> decide_pop(const TransactionPlan& plan, LockGrants grants,
+                                       std::span<const std::string_view> lengths, RespVersion resp,
+                                       Rng& rng) {
+  TransactionDecision decision{.work = std::vector<std::string>(grants.size()),
+                               .needs = std::vector<ShareNeeds>(grants.size())};
+  const auto found =
+      std::ranges::find_if(lengths, [](std::string_view length) { return length != ":0\r\n"; });
+  if (found == lengths.end() || found->starts_with('-')) {
+    add_text_to_shape(decision.reply_shape, found == lengths.end() ? timeout_reply(resp) : *found);
+    return decision;
+  }
+  const CommandArguments args = plan.commands.front().args;
+  const std::string_view key = plan.pop->keys[static_cast<std::size_t>(found - lengths.begin())];
+  std::vector<std::string_view> pop = {args.front(), "1", key};
+  std::ranges::copy(args.subspan(2 + plan.pop->keys.size()), std::back_inserter(pop));
+  BareTransaction part;
+  part.add(pop);
+  const std::size_t share = plan.share_of(key);
+  decision.needs[share].add(*plan.row, pop);
+  // The pop runs at the time of the probe, so that its key cannot expire in between.
+  decision.work[share] = TransactionPartWriter().encode(part, resp, rng.next());
+  if (const Result<void> fits =
+          check_part(*plan.row, decision.needs[share], decision.work[share].size(), *grants[share]);
+      !fits)
+    return fits.error();
+  add_replies_to_shape(decision.reply_shape, Gather::kNone, {&share, 1});
+  decision.popped_key = key;
+  return decision;
+}
+
 // Builds the template for the client's reply. `at_home` is an array of the replies of the commands that the
 // coordinator ran on copies.
 Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_home) {
@@ -73,10 +106,7 @@ bool TransactionDecision::has_work() const {
 
 Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t command_bytes,
                         const StepAnswer& grant) {
-  if (needs.level > grant.level)
-    return Error{
-        "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
-        "first"};
+  if (needs.level > grant.level) return Error{std::string(kReplicasTooOld)};
   if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra_bytes > grant.room_bytes)
     return Error{std::string(no_room_error(row))};
   // An UNLOCK that is too large to be received would leave the slots locked forever.
@@ -84,11 +114,19 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
   return {};
 }
 
-std::string too_many_writes_error() {
+std::string too_many_writes_error(const TransactionPlan& plan) {
   return fmt::format(
       "ERR a command on keys of several slots writes at most {}, and has written nothing; give its keys one "
       "hash tag, or use a database from 1 to 15",
-      format_bytes(limits::ordinary_command_bytes_max));
+      format_bytes(plan.outcome_bytes_max() - limits::kMiB));
+}
+
+std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
+  return fmt::format(
+      "ERR a command on keys of several slots copies at most {} MB of them{}{}; it has written nothing; "
+      "give its keys one hash tag, or use a database from 1 to 15",
+      bytes_max / limits::kMiB, bytes_max < limits::kCopyBytesMax ? " with this --buffer-memory" : "",
+      key.empty() ? "" : fmt::format(", and '{}' is the largest", key));
 }
 
 std::string unreadable_copies_error(const Error& why) {
@@ -99,6 +137,9 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
                                                std::span<const std::string_view> probe_replies,
                                                RespVersion resp, const CopyRun::Environment& environment,
                                                KeyCopies*& running) {
+  if (plan.pop) return decide_pop(plan, grants, probe_replies, resp, environment.rng);
+  const ReleaseLevel level = std::ranges::min(grants, {}, &StepAnswer::level)->level;
+  if (plan.locks_all_keys() && level < kLevelOfKeyLocks) return Error{std::string(kReplicasTooOld)};
   TransactionDecision decision;
   std::vector<ShareWrites> writes(plan.shares.size());
   for (std::size_t share = 0; share < writes.size(); ++share) writes[share].needs = plan.shares[share].needs;
@@ -132,8 +173,10 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     decision.needs.push_back(writes[share].needs);
     bytes += work.size();
   }
-  if (bytes > 0 && bytes + decision.reply_shape.size() > outcome_bytes_max())
-    return Error{too_many_writes_error()};
+  if (bytes > 0) bytes += decision.reply_shape.size();
+  if (bytes > plan.outcome_bytes_max()) return Error{too_many_writes_error(plan)};
+  if (bytes > limits::ordinary_command_bytes_max + limits::kMiB && level < kLevelOfLargeCommands)
+    return Error{std::string(kReplicasTooOld)};
   return decision;
 }
 

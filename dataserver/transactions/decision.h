@@ -1,6 +1,7 @@
 // Decides what each shard has to execute for one transaction, once all shards have granted their locks.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,18 +18,20 @@ struct TransactionDecision {
   std::vector<ShareNeeds> needs;  // For each shard, the level and memory that those commands require.
   // The Pub/Sub messages that the transaction publishes once it has been executed.
   std::vector<SentMessage> messages;
+  // For LMPOP and ZMPOP, the key from which the transaction takes elements, if it has found any.
+  std::optional<std::string_view> popped_key;
 
   std::size_t bytes() const;
   // Returns true if any shard has commands to execute.
   bool has_work() const;
 };
 
-// Returns the maximum size of a transaction's commit record, which holds the commands for all shards and the
-// replies that are already known.
-inline std::size_t outcome_bytes_max() {
-  return limits::ordinary_command_bytes_max + limits::kMiB;
-}
-std::string too_many_writes_error();
+inline constexpr std::string_view kReplicasTooOld =
+    "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others first";
+
+std::string too_many_writes_error(const TransactionPlan& plan);
+// `key` is the largest key, or empty.
+std::string too_many_copies_error(std::string_view key, std::size_t bytes_max);
 std::string unreadable_copies_error(const Error& why);
 
 // Checks that a shard will be able to execute its commands of a transaction. The check comes before the
@@ -38,7 +41,8 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
                         const StepAnswer& grant);
 
 // Decides what each shard has to execute. `probe_replies` are the replies to the reads that
-// ElementMove::probes() returns, or else to the checks of the parts. While commands run on copies of keys, this function points `running` to
+// ElementMove::probes() returns, the lengths of the keys of a pop, or else the replies to the checks of the
+// parts. While commands run on copies of keys, this function points `running` to
 // their CopyRun, so that the caller can stop a paused script. On failure, the caller must write nothing, and
 // the error's message is the reply for the client.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,

@@ -120,6 +120,13 @@ void GroupAttempt::on_lock_conflict(std::size_t share) {
 }
 
 void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
+  // A cache gives up a lock whose home has been silent for a deadline, so the locks may not have been held together.
+  const auto may_be_given_up = [this](const LockGrant& grant) {
+    return grant.verdict == StepVerdict::kDone &&
+           home_.world.clock.now() - grant.granted_after > shard_.locks().deadline();
+  };
+  if (!shard_.is_durable() && grants.size() > 1 && std::ranges::any_of(grants, may_be_given_up))
+    return release_and_finish();
   const bool lacks_copies = std::ranges::any_of(grants, &LockGrant::lacks_copies);
   if (!lacks_copies && !members_.has_large_copies()) return on_copies_ready(std::move(grants));
   CopyPlan copies = plan_fetch(plan_, grants);
@@ -181,6 +188,9 @@ void GroupAttempt::refuse_all(std::string_view error) {
 // --- the decision ---
 
 void GroupAttempt::on_copies_ready(std::vector<LockGrant> grants) {
+  if (plan_.plan_of(0).locks_all_keys())
+    locked_shards_ = std::make_shared<LockedShards>(home_, locks_.id(), plan_, grants,
+                                                    guard_.wrap([this] { interrupt_decision(); }));
   decision_ = std::make_shared<GroupDecision>(members_.plan(), std::move(grants), home_.max.group_bytes);
   plan_.runs_at_home() ? decide_when_memory_allows() : decide();
 }
@@ -205,17 +215,20 @@ void GroupAttempt::decide() {
                                          &shard_.scripts(),
                                          &shard_.state().functions(),
                                          shard_.state().subscribers(),
-                                         &shard_.microseconds()};
-  const auto work = [decision = decision_, scratch, environment, &clock = home_.world.clock] {
-    decision->decide(environment, clock);
-  };
+                                         &shard_.microseconds(),
+                                         locked_shards_.get()};
+  const auto work = [decision = decision_, shards = locked_shards_, scratch, environment,
+                     &clock = home_.world.clock] { decision->decide(environment, clock); };
   if (!plan_.runs_at_home()) {
     work();
     return on_decided();
   }
   if (fetched_copies_ == nullptr) configure_copy_store(*scratch);
   deciding_since_ = home_.world.clock.now();
-  phase_deadline_ = deciding_since_ + limits::kCopyRunTimeMax;
+  const auto is_a_script = [](const TransactionPlan::Command& one) { return is_script(*one.row); };
+  const bool is_bounded =
+      locked_shards_ != nullptr && std::ranges::none_of(plan_.plan_of(0).commands, is_a_script);
+  phase_deadline_ = deciding_since_ + (is_bounded ? limits::kLongWorkMax : limits::kCopyRunTimeMax);
   if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
   paused_member_ = SIZE_MAX;
   script_timer_ = home_.world.scheduler.make_timer([this] { stop_script_if_too_slow(); });
@@ -227,15 +240,34 @@ void GroupAttempt::decide() {
 void GroupAttempt::stop_script_if_too_slow() {
   if (phase_ != Phase::kDeciding) return;
   script_timer_->start(limits::kMemberRunTime);
+  // This server's own keys are served to nobody while it waits for copies.
+  const auto is_silent = [this](const GroupPlan::Share& share) {
+    return share.shard != shard_.served_shard() && home_.watch.is_silent(share.shard);
+  };
+  if (locked_shards_ != nullptr &&
+      (!members_.all().front()->is_at_home() || std::ranges::any_of(plan_.shares, is_silent)))
+    return interrupt_decision();
+  if (locked_shards_ != nullptr) shard_.locks().report_work(deciding_since_);
   const std::size_t member = decision_->running_member();
   const bool is_alone = plan_.members.size() == 1;
-  if (is_alone ? home_.world.clock.turn_time() < phase_deadline_
-               : std::exchange(paused_member_, member) != member)
+  // The time of fetching keys is not the script's own.
+  const MonoTime due = locked_shards_ == nullptr ? phase_deadline_
+                                                 : std::min(phase_deadline_ + locked_shards_->time_of_calls(),
+                                                            deciding_since_ + limits::kLongWorkMax);
+  if (is_alone ? home_.world.clock.turn_time() < due : std::exchange(paused_member_, member) != member)
     return;
   decision_->stop_running_member(
       is_alone ? GroupDecision::Fate::kRefused : GroupDecision::Fate::kTooSlow,
       "ERR a script on keys of several slots was ended after a second; it has had no effect");
   shard_.scripts().end_now();
+  if (locked_shards_ != nullptr) locked_shards_->cancel();
+}
+
+void GroupAttempt::interrupt_decision() {
+  if (phase_ != Phase::kDeciding) return;
+  decision_->stop_running_member(GroupDecision::Fate::kDeferred, LockedShards::kInterrupted);
+  shard_.scripts().end_now();
+  locked_shards_->cancel();
 }
 
 void GroupAttempt::on_decided() {
@@ -271,6 +303,7 @@ void GroupAttempt::reserve_memory_from(std::size_t share) {
 void GroupAttempt::commit() {
   if (!members_.can_commit_all(*decision_)) return release_and_finish();
   phase_ = Phase::kCommitting;
+  held_since_ = locks_.held_since();
   CommitStep step = members_.begin_commit(*decision_);
   // If no shard has commands to execute, the locks can be released now. The COMMIT only has to prove that
   // this server is still the leader, and therefore that all locks were held at the same time.
@@ -292,6 +325,7 @@ void GroupAttempt::on_committed(const StepAnswer& answer) {
 void GroupAttempt::release_and_finish() {
   until_released_guard_.end();
   locks_.release();
+  locked_shards_.reset();
   copy_permit_.reset();
   decision_.reset();
   fetch_.reset();
@@ -314,6 +348,8 @@ void GroupAttempt::end_if_unlocked() {
                            std::ranges::all_of(home_.completions.awaited_shards(committed_id_), is_silent);
   if (!is_unlocked && home_.world.clock.turn_time() < phase_deadline_) return;
   phase_ = Phase::kEnded;
+  if (held_since_ && plan_.plan_of(0).locks_all_keys())
+    home_.all_keys.record(plan_.plan_of(0), *held_since_, home_.world.clock.turn_time());
   on_ended_();
 }
 

@@ -13,6 +13,7 @@
 #include "dataserver/transactions/attempt_locks.h"
 #include "dataserver/transactions/copy_fetch.h"
 #include "dataserver/transactions/group_members.h"
+#include "dataserver/transactions/locked_shards.h"
 
 namespace ringhold {
 
@@ -62,6 +63,8 @@ class GroupAttempt {
   void decide();
   // Stops a paused script if it has run for too long.
   void stop_script_if_too_slow();
+  // Gives up the commands that are running on copies, so that their transaction tries again.
+  void interrupt_decision();
   // Called when decide() has finished, possibly after a script has paused.
   void on_decided();
   // Reserves the memory that is still needed on each shard, starting at index `share` of the plan, and then
@@ -98,6 +101,8 @@ class GroupAttempt {
   // The commands for each shard. A paused script shares this object, because the script may outlive the
   // attempt.
   std::shared_ptr<GroupDecision> decision_;
+  // Null unless the transaction has locked all keys. A paused script shares this object, too.
+  std::shared_ptr<LockedShards> locked_shards_;
   // Calls stop_script_if_too_slow(). Null unless a script has paused.
   std::unique_ptr<Timer> script_timer_;
   // The index of the transaction whose script was running at the last call of stop_script_if_too_slow().
@@ -106,6 +111,8 @@ class GroupAttempt {
   std::size_t decided_bytes_ = 0;
   // The id of the locks, as it was submitted in the COMMIT.
   Id128 committed_id_;
+  // When the first of those locks was granted.
+  std::optional<MonoTime> held_since_;
   // Cancels the callbacks that must not run after release_and_finish().
   Guard until_released_guard_;
   Guard guard_;

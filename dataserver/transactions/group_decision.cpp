@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
 #include "common/session/outcome.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/replica/group_part.h"
@@ -90,6 +91,7 @@ void GroupDecision::drop_copies(Store& scratch) {
   // If this object loaded no copies, leave the store alone, because another transaction's paused script may
   // be using it.
   if (!copy_run_deadline_) return;
+  if (plan_->plan_of(0).locks_all_keys()) scratch.flush();
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
   }
@@ -142,6 +144,15 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   for (std::size_t own = 0; own < checks.size(); ++own) {
     if (!checks[own].empty() && !add_reply(own, checks[own])) return std::nullopt;
   }
+  for (const std::string_view key : plan.pop ? plan.pop->keys : CommandArguments()) {
+    if (!add_reply(plan.share_of(key), plan.probe_of_pop(key))) return std::nullopt;
+    if (!written_keys_.has(key)) continue;
+    // A key of the wrong type may have been emptied by an earlier pop.
+    const std::optional<std::int64_t> length =
+        parse_int64(replies.back().substr(1, replies.back().size() - 3));
+    if (!length) return std::nullopt;
+    if (written_keys_.is_drained(key, *length)) replies.back() = ":0\r\n";
+  }
   if (!plan.move) return replies;
   for (const ElementMove::Probe& probe : plan.move->probes(written_keys_.taken_before(*plan.move))) {
     if (!add_reply(plan.share_of(probe.key), probe.encoded)) return std::nullopt;
@@ -184,7 +195,7 @@ bool GroupDecision::fits_in_group(std::size_t member, const TransactionDecision&
     const std::size_t command_bytes = shard_totals_[share].command_bytes + decision.work[own].size();
     if (!check_part(*plan_->plan_of(member).row, needs, command_bytes, grants_[share])) return false;
   }
-  return accepted_bytes_ + decision.bytes() <= outcome_bytes_max();
+  return accepted_bytes_ + decision.bytes() <= limits::ordinary_command_bytes_max + limits::kMiB;
 }
 
 void GroupDecision::accept_member(std::size_t member, TransactionDecision decision,
@@ -195,7 +206,11 @@ void GroupDecision::accept_member(std::size_t member, TransactionDecision decisi
     total.growth_bytes += decision.needs[own].bytes;
     total.reply_bytes += reply_bytes[own];
   }
-  if (member < last_dependent_member_ && decision.has_work()) written_keys_.add(plan_->plan_of(member));
+  if (const TransactionPlan& plan = plan_->plan_of(member); decision.popped_key && plan.pop) {
+    written_keys_.add_pop(*decision.popped_key, plan.pop->count);
+  } else if (member < last_dependent_member_ && decision.has_work()) {
+    written_keys_.add(plan);
+  }
   if (member + 1 < members_.size()) grow_measured_keys(member, decision);
   accepted_bytes_ += decision.bytes();
   accepted_members_.push_back(member);

@@ -15,14 +15,6 @@ constexpr std::string_view kCopiesBeyondBuffers =
     "ERR a command on keys of several slots copies more than --buffer-memory lets through, and has written "
     "nothing; give its keys one hash tag, or use a database from 1 to 15";
 
-std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
-  return fmt::format(
-      "ERR a command on keys of several slots copies at most {} MB of them{}{}; it has written nothing; "
-      "give its keys one hash tag, or use a database from 1 to 15",
-      bytes_max / limits::kMiB, bytes_max < limits::kCopyBytesMax ? " with this --buffer-memory" : "",
-      key.empty() ? "" : fmt::format(", and '{}' is the largest", key));
-}
-
 }  // namespace
 
 // Copies, reads and WATCH results show the keys as they were at the LOCK, so transactions that depend on them
@@ -73,8 +65,9 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
       member.answer_nil();
     } else if (answer.verdict != StepVerdict::kRefused) {
       on_step_failed(member, planned.shard, answer);
-    } else if (plan_->plan_of(position).row->is_read_only() && !planned.only_reads) {
-      shrink_group_or_refuse(member, answer.text);  // The shard may be refusing only writes.
+    } else if ((plan_->plan_of(position).row->is_read_only() && !planned.only_reads) ||
+               plan_->plan_of(position).disk_need < planned.disk_need) {
+      shrink_group_or_refuse(member, answer.text);  // The shard may be refusing only the others.
     } else {
       member.refuse(answer.text);
     }

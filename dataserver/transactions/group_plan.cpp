@@ -1,6 +1,7 @@
 #include "dataserver/transactions/group_plan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "dataserver/transactions/decision.h"
@@ -16,7 +17,8 @@ void merge_last_member(GroupPlan& group) {
     const auto share = std::ranges::lower_bound(group.shares, own.shard, {}, &GroupPlan::Share::shard);
     group.members.back().shares.push_back(static_cast<std::size_t>(share - group.shares.begin()));
     share->members.push_back(member);
-    share->slots.insert(share->slots.end(), own.slots.begin(), own.slots.end());
+    std::ranges::copy(own.keys.empty() ? whole_slots(own.slots) : own.keys, std::back_inserter(share->keys));
+    share->disk_need = std::max(share->disk_need, plan.disk_need);
     share->only_reads = share->only_reads && plan.row->is_read_only();
     share->watched.insert(share->watched.end(), own.watched.begin(), own.watched.end());
     share->watchers.resize(share->watched.size() / 2, member);
@@ -31,7 +33,9 @@ void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   for (const TransactionPlan::Command& command : plan.commands) {
     if (command.runs_at_home || command.row->group == CommandGroup::kBitmap) continue;
     const Effects effects = effects_of(*command.row, command.args);
-    const std::size_t elements = elements_returned_by(*command.row, command.args);
+    const std::size_t elements =
+        plan.pop ? static_cast<std::size_t>(std::min<std::int64_t>(plan.pop->count, INT32_MAX))
+                 : elements_returned_by(*command.row, command.args);
     for (std::size_t i = 0; i < command.keys.size(); ++i) {
       if ((effects.flags_of_key(i) & kKeyAccess) == 0) continue;
       const std::size_t share = plan.share_of(command.keys[i]);
@@ -59,11 +63,13 @@ Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic
   command->bytes = std::move(atomic);
   command->resp = resp;
   INVARIANT(decode_arguments(*command->bytes, command->args));
+  const CommandRow& row = *find_command_row(command->args);
   Result<TransactionPlan> plan =
-      plan_transaction(without_atomic(*find_command_row(command->args), command->args), std::move(topology));
+      plan_transaction(without_atomic(row, command->args), std::move(topology),
+                       row.id == CommandId::kAtomicAll ? KeyReach::kAllKeys : KeyReach::kNamedKeys);
   if (!plan) return plan.error();
   // The decision would refuse it too, but only after all its slots have been locked and its commands checked.
-  if (least_outcome_bytes(*plan) > outcome_bytes_max()) return Error{too_many_writes_error()};
+  if (least_outcome_bytes(*plan) > plan->outcome_bytes_max()) return Error{too_many_writes_error(*plan)};
   command->plan = std::move(*plan);
   command->part_checks = plan_part_checks(command->plan);
   return PlannedCommandPtr(std::move(command));
@@ -112,14 +118,19 @@ GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands) {
       if (!command->part_checks[own].empty())
         group.shares[member.shares[own]].probes.add(command->part_checks[own]);
     }
+    if (const TransactionPlan& plan = command->plan; plan.pop) {
+      for (const std::string_view key : plan.pop->keys)
+        group.shares[member.shares[plan.share_of(key)]].probes.add(plan.probe_of_pop(key));
+    }
     const std::optional<ElementMove>& move = command->plan.move;
     if (!move) continue;
     for (const ElementMove::Probe& probe : move->probes(moves[{move->source, move->from}]++))
       group.shares[member.shares[command->plan.share_of(probe.key)]].probes.add(probe.encoded);
   }
   for (GroupPlan::Share& share : group.shares) {
-    std::ranges::sort(share.slots);
-    share.slots.erase(std::unique(share.slots.begin(), share.slots.end()), share.slots.end());
+    put_in_order(share.keys);
+    share.slots = slots_of(share.keys);
+    if (std::ranges::any_of(share.keys, &LockName::is_whole)) share.keys.clear();
   }
   return group;
 }

@@ -44,8 +44,10 @@ struct GroupPlan {
   // What the transactions together need from one shard.
   struct Share {
     Id128 shard;
-    std::vector<std::size_t> members;   // The indexes of the transactions that use this shard.
-    std::vector<Slot> slots;            // In ascending order.
+    std::vector<std::size_t> members;  // The indexes of the transactions that use this shard.
+    std::vector<Slot> slots;           // In ascending order.
+    LockNames keys;  // The keys to lock within `slots`. Empty if the whole slots are locked.
+    DiskNeed disk_need = DiskNeed::kNone;
     bool only_reads = true;             // True if all of these transactions are read-only.
     std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
     std::vector<std::size_t> watchers;  // For each watched key, the index of the transaction that watches it.

@@ -1,5 +1,8 @@
 #include "dataserver/transactions/group_writes.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/base/bug.h"
 
 namespace ringhold {
@@ -26,6 +29,16 @@ void GroupWrites::add(const TransactionPlan& plan) {
     written_keys_[key].changes |= kByShardCommand;
 }
 
+void GroupWrites::add_pop(std::string_view key, std::int64_t count) {
+  written_keys_[key].changes |= kPopped;
+  written_keys_[key].taken += static_cast<std::size_t>(std::min<std::int64_t>(count, UINT32_MAX));
+}
+
+bool GroupWrites::is_drained(std::string_view key, std::int64_t length) const {
+  const auto found = written_keys_.find(key);
+  return found != written_keys_.end() && std::cmp_greater_equal(found->second.taken, length);
+}
+
 bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
   const auto found = written_keys_.find(key);
   return found != written_keys_.end() && (found->second.changes & ~harmless) != 0;
@@ -35,6 +48,9 @@ bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
 // answered with nil, because the earlier write may change nothing.
 bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   if (plan.move) return conflicts_with(*plan.move);
+  if (plan.pop)
+    return std::ranges::any_of(plan.pop->keys,
+                               [this](std::string_view key) { return is_changed(key, kPopped); });
   for (const TransactionPlan::Share& share : plan.shares) {
     for (const std::string& key : share.copied) {
       if (is_changed(key, kOnCopy) && !broken("copy-behind-part")) return true;

@@ -16,6 +16,10 @@ class GroupWrites {
   // Records the writes of a transaction that was accepted and has commands for at least one shard.
   void add(const TransactionPlan& plan);
 
+  // Records an LMPOP or ZMPOP that takes up to `count` elements from the key.
+  void add_pop(std::string_view key, std::int64_t count);
+  // Returns true if earlier pops have taken all of the `length` elements that the key had at the LOCK.
+  bool is_drained(std::string_view key, std::int64_t length) const;
   // Returns true if the transaction depends on a key that has been written, and so has to run later, under
   // new locks.
   bool conflicts_with(const TransactionPlan& plan) const;
@@ -33,10 +37,11 @@ class GroupWrites {
     kBackPopped = 1U << 3U,
     kPushed = 1U << 4U,
     kSetChanged = 1U << 5U,  // An SMOVE has added or removed a member.
+    kPopped = 1U << 6U,      // An LMPOP or ZMPOP has taken elements.
   };
   struct KeyChanges {
     unsigned changes = 0;   // A combination of Change flags.
-    std::size_t taken = 0;  // The number of elements that LMOVE or SMOVE has taken from the key.
+    std::size_t taken = 0;  // The number of elements that moves or pops have taken from the key.
   };
 
   // Returns the Change flag that describes what the move does to its source key.

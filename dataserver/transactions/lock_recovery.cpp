@@ -7,6 +7,8 @@
 namespace ringhold {
 
 void LockRecovery::tick() {
+  std::erase_if(confirmed_at_,
+                [this](const auto& one) { return !shard_.state().locks().locks().contains(one.first); });
   if (!shard_.state().locks().any() || shard_.serving_term() == 0 || !shard_.leads()) return;
   const UnixMs asks_until = shard_.log_time() - limits::kLockAskAfter.count();
   std::vector<std::shared_ptr<const SlotLock>> old;
@@ -25,6 +27,14 @@ MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
          std::chrono::milliseconds(std::max<UnixMs>(shard_.log_time() - lock.time, 0));
 }
 
+bool LockRecovery::may_give_up(const SlotLock& lock) const {
+  const Shard* home = shard_.placement().topology().current()->find_shard(lock.claim.home);
+  if (shard_.is_durable() || home == nullptr || home->is_durable()) return false;
+  const auto confirmed = confirmed_at_.find(lock.claim.attempt);
+  const MonoTime heard_at = confirmed != confirmed_at_.end() ? confirmed->second : granted_at(lock);
+  return world_.clock.turn_time() - heard_at > shard_.locks().deadline();
+}
+
 void LockRecovery::ask_coordinator(const SlotLock& lock) {
   const LockClaim& claim = lock.claim;
   const auto done =
@@ -34,7 +44,11 @@ void LockRecovery::ask_coordinator(const SlotLock& lock) {
         step_sender_.retry_later(guard_.wrap([this, attempt] { queried_attempts_.erase(attempt); }), since);
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
-    if (answer.verdict != StepVerdict::kDone) return done(answer);
+    if (answer.verdict == StepVerdict::kTaken) confirmed_at_[attempt] = world_.clock.turn_time();
+    const SlotLocks::Locks& locks = shard_.state().locks().locks();
+    const bool is_given_up =
+        answer.verdict == StepVerdict::kUnknown && locks.contains(attempt) && may_give_up(*locks.at(attempt));
+    if (answer.verdict != StepVerdict::kDone && !is_given_up) return done(answer);
     // A failed leader may also leave a waiting LOCK behind, which would hold the slot for kLockAskAfter.
     participant_.return_waiting_locks(home);
     step_sender_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}),

@@ -108,13 +108,18 @@ void LockedKeyReader::record_copy(std::string_view key, std::size_t bytes) {
 
 std::string LockedKeyReader::run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
   std::vector<std::string_view> args;
-  const bool is_decoded = decode_arguments(encoded, args) && args.size() > 1;
-  const bool is_check = is_decoded && args[0] == kPartCheck;
+  const bool is_decoded = decode_arguments(encoded, args);
+  const bool is_check = is_decoded && args.size() > 1 && args[0] == kPartCheck;
   const CommandRow* row = is_decoded ? find_command_row(args) : nullptr;
   if (!is_check &&
       (row == nullptr || !row->has(kReadOnly) || row->has(kInternal) || store_handler(row->id) == nullptr))
     return "-ERR malformed step of a transaction\r\n";
-  if (!is_check && !is_in_grant(args[1], grant)) return {};
+  if (!is_check && row->routing != Routing::kScatter && args.size() > 1 && !is_in_grant(args[1], grant))
+    return {};
+  // The pop for which this is asked sends no `keymiss` event.
+  if (!is_check && (row->id == CommandId::kLlen || row->id == CommandId::kZcard) &&
+      shard_.store().peek(shard_.store().hash(args[1], {})) == nullptr)
+    return ":0\r\n";
   ByteBuffer bytes;
   ReplyWriter reply(bytes, resp);
   CommandContext context =

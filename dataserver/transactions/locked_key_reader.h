@@ -19,6 +19,8 @@ class LockedKeyReader {
   // Adds the results for `request` to the answer `grant`. Precondition: the lock is held, and `grant` already
   // has its time, its limits and the missing slots.
   void read(const LockRequest& request, StepAnswer& grant);
+  // Executes an encoded read command under the lock that `grant` describes, and returns its reply.
+  std::string run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
   // Returns the largest key that a transaction has recently copied from this shard, if that key is large.
   CopiedKey large_copy() const { return clock_.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey(); }
 
@@ -28,8 +30,6 @@ class LockedKeyReader {
   void add_copies(const LockRequest& request, StepAnswer& grant);
   // Records the size of a copied key for large_copy(), and logs a warning if the key is large.
   void record_copy(std::string_view key, std::size_t bytes);
-  // Executes an encoded read command that came with the LOCK request, and returns its reply.
-  std::string run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
 
   Clock& clock_;
   LocalShard& shard_;

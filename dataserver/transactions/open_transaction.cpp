@@ -28,7 +28,8 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       shard_(home.shard),
       row_(*call.row),
       command_(std::make_shared<const std::string>(encoded_arguments(call.args).view())),
-      slots_(named_slots(*call.row, call.args)),
+      reach_(reach_of(*call.row, call.args, /*on_copies=*/true)),
+      names_(locks_all_keys() ? LockNames() : named_locks(*call.row, call.args)),
       resp_(call.resp),
       stamp_(call.row->is_read_only() ? Stamp() : *call.stamp),
       is_stamp_from_client_(stamp_.sharing == StampSharing::kSame),
@@ -40,6 +41,8 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       deadline_(sender.until),
       on_ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
+  // Such a transaction can change any key, so no other can rely on its copies.
+  if (locks_all_keys()) history_.group_size_max = 1;
   // This sender cannot resend the command with a new deadline. To make up for that, it moves ahead in the
   // queue by the most extra time that other senders can get.
   if (!sender.may_be_sent_back) queue_time_ -= extra_time_after_queue(UINT64_MAX);
@@ -56,7 +59,7 @@ const std::vector<Id128>& OpenTransaction::shards() {
   if (topology == nullptr || topology == topology_of_shards_) return shards_;
   topology_of_shards_ = topology;
   shards_ = {shard_.served_shard()};
-  for (const Slot slot : slots_) {
+  for (const Slot slot : locks_all_keys() ? all_slots_within(reach_, *topology) : slots_of(names_)) {
     const Id128& owner = topology->owner(slot).id;
     if (std::ranges::find(shards_, owner) == shards_.end()) shards_.push_back(owner);
   }

@@ -58,8 +58,10 @@ class OpenTransaction {
   // Returns the slot by which the command was routed to this shard. The reply is recorded under the stamp in
   // that slot.
   Slot home_slot() const { return home_slot_; }
-  const std::vector<Slot>& slots() const { return slots_; }
-  // Returns the coordinating shard and the owners of slots(), according to the current topology.
+  // Returns the names of the transaction's keys. Empty if it locks all keys.
+  const LockNames& names() const { return names_; }
+  bool locks_all_keys() const { return reach_ != KeyReach::kNamedKeys; }
+  // Returns the coordinating shard and the owners of the keys, according to the current topology.
   const std::vector<Id128>& shards();
   // Returns the time that determines the transaction's position in the queue. An earlier time comes first.
   MonoTime queue_time() const { return queue_time_; }
@@ -140,7 +142,8 @@ class OpenTransaction {
   LocalShard& shard_;
   const CommandRow& row_;
   const std::shared_ptr<const std::string> command_;  // Shared with the plans, which point into it.
-  const std::vector<Slot> slots_;
+  const KeyReach reach_;
+  const LockNames names_;
   const RespVersion resp_;
   Stamp stamp_;
   const bool is_stamp_from_client_;

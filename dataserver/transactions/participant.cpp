@@ -6,6 +6,7 @@
 #include "common/base/bug.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "dataserver/transactions/decision.h"
 
 namespace ringhold {
 
@@ -37,10 +38,15 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   PendingLock& open = place->second;
   open.arrived_at = world_.clock.now();
   open.request = std::move(request);
-  open.slots = open.request.step.claim.slots;
+  LockClaim& claim = open.request.step.claim;
+  if (shard_.state().level() < kLevelOfKeyLocks) {
+    claim.keys.clear();
+    claim.admits_reads = false;
+  }
+  open.names = claim.names();
   if (open.request.is_for_group) remove_unavailable_slots(open);
-  if (open.slots.empty() || shard_.state().locks().locks().contains(attempt) ||
-      !shard_.locks().blocks_lock(open.slots))
+  if (open.names.empty() || shard_.state().locks().locks().contains(attempt) ||
+      !shard_.locks().blocks_lock(open.names))
     return submit_lock(attempt);
   // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their coordinators have to try again
   // later.
@@ -61,24 +67,27 @@ void Participant::wait_in_line(PendingLock& open) {
   };
   const std::chrono::milliseconds wait(
       std::min<std::uint64_t>(request.wait_ms, limits::kPartReplyTime.count()));
-  open.ticket = shard_.locks().add({.slots = open.slots,
+  open.ticket = shard_.locks().add({.names = open.names,
                                     .waits_for_stuck_locks = request.is_for_group,
                                     .until = world_.clock.turn_time() + wait,
                                     .go = guard_.wrap(go)});
 }
 
 bool Participant::remove_unavailable_slots(PendingLock& open) {
-  SlotSet abandoned;
+  SlotSet unavailable;
+  bool has_abandoned = false;
   for (const auto& [attempt, held] : shard_.state().locks().locks()) {
-    const LockClaim& claim = held->claim;
-    const bool is_abandoned =
-        shard_watch_.is_silent(claim.home) || shard_.locks().is_stuck(claim.slots.front());
+    const bool is_abandoned = shard_watch_.is_silent(held->claim.home) || shard_.locks().is_stuck(*held);
     if (!is_abandoned || attempt == open.request.step.claim.attempt) continue;
-    for (const Slot slot : claim.slots) abandoned.set(slot.value);
+    has_abandoned = true;
+    for (const LockName name : held->claim.names()) {
+      if (overlap(open.names, name)) unavailable.set(unit_of(name.slot));
+    }
   }
   const Ownership& ownership = shard_.placement().ownership();
-  std::erase_if(open.slots, [&](Slot slot) { return abandoned[slot.value] || !ownership.owns(slot); });
-  return abandoned.any();
+  std::erase_if(open.names,
+                [&](LockName name) { return unavailable[unit_of(name.slot)] || !ownership.owns(name.slot); });
+  return has_abandoned;
 }
 
 // Earlier waiters may also be held up by an abandoned lock, so a LOCK for several transactions is allowed to
@@ -88,7 +97,7 @@ void Participant::tick() {
   for (auto& [attempt, open] : pending_locks_) {
     if (open.is_submitted || !open.request.is_for_group) continue;
     has_waiting_group = true;
-    if (remove_unavailable_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
+    if (remove_unavailable_slots(open)) shard_.locks().narrow(open.ticket, open.names);
   }
   if (has_waiting_group) {
     for (const auto& [attempt, held] : shard_.state().locks().locks())
@@ -112,9 +121,13 @@ void Participant::reject_if_waiting(Id128 attempt) {
   end_lock(attempt, {StepVerdict::kTaken});
 }
 
-std::string_view Participant::refusal_reason(const LockStep& step) {
-  if (const std::string_view why = why_disk_refuses(shard_.disk_room(), !step.only_reads); !why.empty())
-    return why;
+std::string_view Participant::refusal_reason(const LockRequest& request) {
+  const LockStep& step = request.step;
+  if (step.claim.slots.back().value >= kSlotCount && shard_.state().level() < kLevelOfKeyLocks)
+    return kReplicasTooOld;
+  const std::string_view why =
+      why_disk_refuses(shard_.disk_room(), request.disk_need == DiskNeed::kRoom && !step.only_reads);
+  if (!why.empty() && request.disk_need != DiskNeed::kNone) return why;
   if (step.only_reads) return {};
   if (shard_.has_lost_directory()) return kNoDirectory;
   if (shard_.is_shutting_down()) return kShuttingDown;
@@ -125,27 +138,28 @@ void Participant::submit_lock(const Id128& attempt) {
   PendingLock& open = pending_locks_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
   const bool is_for_group = open.request.is_for_group;
-  const auto moved =
-      std::erase_if(open.slots, [this](Slot slot) { return !shard_.placement().ownership().owns(slot); });
-  if (open.slots.empty() || (moved > 0 && !is_for_group)) {
+  const auto moved = std::erase_if(
+      open.names, [this](LockName name) { return !shard_.placement().ownership().owns(name.slot); });
+  if (open.names.empty() || (moved > 0 && !is_for_group)) {
     StepAnswer answer{StepVerdict::kNotServed};
     add_missing_slots(open.request, {}, answer);
     return end_lock(attempt, std::move(answer));
   }
-  if (const std::string_view why = refusal_reason(open.request.step); !why.empty())
+  if (const std::string_view why = refusal_reason(open.request); !why.empty())
     return end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(why)});
   open.is_submitted = true;
   LockStep step = open.request.step;
-  step.claim.slots = open.slots;
+  step.claim.slots = slots_of(open.names);
+  if (!step.claim.keys.empty()) step.claim.keys = open.names;
   // If transactions share the lock, their watched keys are compared once the lock is held.
   if (is_for_group) step.watched.clear();
-  shard_.locks().begin_lock(open.slots);
+  shard_.locks().begin_lock(open.names);
   // Evict now, because keys of locked slots cannot be evicted, and a busy slot is unlocked only briefly
   // between two locks.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   step_log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
     const PendingLock& logged = pending_locks_.at(attempt);
-    shard_.locks().end_lock(logged.slots);
+    shard_.locks().end_lock(logged.names);
     if (answer.verdict == StepVerdict::kDone) add_to_grant(logged.request, answer);
     add_times(logged, answer);
     end_lock(attempt, std::move(answer));
@@ -167,7 +181,7 @@ void Participant::add_missing_slots(const LockRequest& request, std::span<const 
   if (!request.is_for_group) return;
   std::ranges::set_difference(request.step.claim.slots, locked, std::back_inserter(answer.missing));
   std::ranges::copy_if(answer.missing, std::back_inserter(answer.stuck),
-                       [this](Slot slot) { return shard_.locks().is_stuck(slot); });
+                       [this](Slot slot) { return shard_.locks().is_stuck(LockName::whole(slot)); });
 }
 
 void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {

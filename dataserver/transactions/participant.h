@@ -26,6 +26,8 @@ class Participant {
 
   // Handles one encoded request of a coordinator, and passes the answer to `answered`, which may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
+  // Answers a COPY request of this server's own coordinator at once, even while its script is running.
+  StepAnswer copy_now(const CopyStep& step) { return copy_source_.answer_to(step); }
   // Rejects all LOCK requests from the shard `home` that are waiting for their slots. That shard repeats the
   // requests that it still needs.
   void return_waiting_locks(const Id128& home);
@@ -43,7 +45,7 @@ class Participant {
   // A LOCK that is waiting for its slots or is in the log. The same LOCK may arrive again in the meantime.
   struct PendingLock {
     LockRequest request;
-    std::vector<Slot> slots;            // The slots of the request that will actually be locked.
+    LockNames names;                    // The names of the request that will actually be locked.
     std::vector<StepAnswered> senders;  // One callback for each time that this LOCK has arrived.
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;  // The LOCK's position among the requests that wait for locked slots.
@@ -62,7 +64,7 @@ class Participant {
   bool remove_unavailable_slots(PendingLock& open);
   void reject_if_waiting(Id128 attempt);
   // Returns the error with which this shard must refuse the LOCK, or an empty string.
-  std::string_view refusal_reason(const LockStep& step);
+  std::string_view refusal_reason(const LockRequest& request);
   void submit_lock(const Id128& attempt);
   // Answers a pending LOCK, and removes it from `pending_locks_`.
   void end_lock(const Id128& attempt, StepAnswer answer);
@@ -88,9 +90,9 @@ class Participant {
   // The memory that the waiting LOCK requests use.
   std::size_t waiting_lock_bytes_ = 0;
   BufferMemory::Reservation reserved_memory_{world_.network.memory()};
-  // Answers the requests for pages of large copies.
-  CopySource copy_source_{world_.clock, shard_, step_log_};
   LockedKeyReader locked_key_reader_{world_.clock, shard_};
+  // Answers the requests for pages of large copies.
+  CopySource copy_source_{world_.clock, shard_, step_log_, locked_key_reader_};
   Guard guard_;
 };
 

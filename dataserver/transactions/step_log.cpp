@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
+#include "common/session/outcome.h"
+#include "dataserver/shard/cache_journal.h"
+
 namespace ringhold {
 
 void StepLog::submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered) {
@@ -38,9 +42,23 @@ void StepLog::execute(StepKind kind, std::string_view body, StepAnswered answere
   const auto args = step_arguments(kind, {}, body);
   ByteBuffer bytes;
   ReplyWriter reply(bytes, RespVersion::k2);
+  CacheJournal* const journal = shard_.journal();
+  const std::uint64_t flushes = journal != nullptr ? journal->flushes() : 0;
   shard_.execute({.row = &command_row(CommandId::kTransactStep), .args = args}, reply,
                  {.now = world_.clock.now()});
-  answer_later(std::move(answered), answer_in_reply(bytes.view()));
+  StepAnswer answer = answer_in_reply(bytes.view());
+  if (journal == nullptr || journal->flushes() == flushes || broken("flush-answered-early"))
+    return answer_later(std::move(answered), std::move(answer));
+  // A flush is acknowledged only when a crash can no longer bring the keys back.
+  shard_.locks().release_soon();
+  journal->when_synced(guard_.wrap([this, journal, answered = std::move(answered),
+                                    answer = std::move(answer)](const Result<void>& outcome) {
+    StepAnswer final_answer = answer;
+    if (!outcome && journal->has_files())
+      final_answer.text = encode_error(
+          "UNCERTAIN the keys were deleted, but a crash would bring them back: " + outcome.error().message);
+    answer_later(answered, std::move(final_answer));
+  }));
 }
 
 void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {

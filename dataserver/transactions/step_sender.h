@@ -24,6 +24,8 @@ class StepSender final : private ReplySink {
   // Sends an encoded request to the leader of `shard`, and passes the answer to `answered`, which may be
   // empty. Precondition: this server has a topology.
   void send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered);
+  // Answers a COPY request to this server's own shard at once.
+  StepAnswer copy_own(const CopyStep& step) { return participant_.copy_now(step); }
   // Releases the lock with the id `attempt` on `shard`. If that fails, the shard later asks the coordinator
   // whether the lock is still needed.
   void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 
+#include "dataserver/transactions/all_keys_gauge.h"
 #include "dataserver/transactions/completions.h"
 #include "dataserver/transactions/copy_turns.h"
 #include "dataserver/transactions/home_limits.h"
@@ -30,6 +31,7 @@ struct TransactionHome {
   MonoTime::duration last_group_duration{};  // How long the last group of transactions from the queue took.
   // The store for copies of keys, created on first use. A paused script keeps it alive.
   std::shared_ptr<Store> scratch = nullptr;
+  AllKeysGauge all_keys = {};
 };
 
 }  // namespace ringhold

@@ -1,13 +1,18 @@
 #include "dataserver/transactions/transaction_plan.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
 #include <map>
 #include <set>
 
+#include "cluster/peer/messages.h"
 #include "cluster/upstream/request.h"
 #include "common/base/bug.h"
 #include "common/base/text.h"
 #include "common/command/effects.h"
+#include "common/command/scatter_traits.h"
+#include "common/command/script_names.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
 
@@ -82,16 +87,20 @@ class Planner {
     return envelope.ok();
   }
 
-  void make_shares() {
-    std::map<Id128, std::set<Slot>> slots;
-    const auto lock = [&](std::string_view key) {
-      slots[plan_.topology->owner(slot_of(key)).id].insert(slot_of(key));
-    };
-    for (std::size_t i = 0; i < watched_.size(); i += 2) lock(watched_[i]);
-    for (const TransactionPlan::Command& command : plan_.commands) std::ranges::for_each(command.keys, lock);
-    for (const auto& [shard, own] : slots)
+  void make_shares(const KnownCommand& command) {
+    const LockNames names = plan_.locks_all_keys()
+                                ? whole_slots(all_slots_within(plan_.reach, *plan_.topology))
+                                : named_locks(*command.row, command.args);
+    std::vector<LockNames> by_shard(plan_.topology->shards.size());
+    for (const LockName name : names) by_shard[plan_.topology->owner_index(name.slot)].push_back(name);
+    for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
+      LockNames& own = by_shard[shard];
+      if (own.empty()) continue;
       plan_.shares.push_back(
-          {.shard = shard, .slots = {own.begin(), own.end()}, .commands = BareTransaction()});
+          {.shard = plan_.topology->shards[shard].id, .slots = slots_of(own), .commands = BareTransaction()});
+      if (!own.front().is_whole()) plan_.shares.back().keys = std::move(own);
+    }
+    std::ranges::sort(plan_.shares, {}, &TransactionPlan::Share::shard);
     for (std::size_t i = 0; i < watched_.size(); i += 2) {
       std::vector<std::string>& watched = plan_.shares[plan_.share_of(watched_[i])].watched;
       watched.insert(watched.end(), {std::string(watched_[i]), std::string(watched_[i + 1])});
@@ -100,6 +109,7 @@ class Planner {
 
   // A command that shares a key with a command that runs on copies must also run on copies.
   void plan_copies() {
+    if (plan_.locks_all_keys()) return copy_keys_before_flush();
     std::multimap<std::string_view, std::size_t> users;
     std::vector<std::size_t> next;
     for (std::size_t i = 0; i < plan_.commands.size(); ++i) {
@@ -130,6 +140,8 @@ class Planner {
       std::vector<std::size_t> parts;
       if (is_whole) {
         parts.push_back(add_to_part(row, command.args, command.keys.front()));
+      } else if (!is_envelope(*plan_.row) && row.gather != Gather::kInOrder) {
+        parts = add_to_parts_by_shard(command);
       } else {
         for (const auto& one : split_by_key(row, command.args))
           parts.push_back(add_to_part(row, one, one[1]));
@@ -139,15 +151,39 @@ class Planner {
   }
 
  private:
+  // The keys that no command names are fetched when they are needed.
+  void copy_keys_before_flush() {
+    std::set<std::string_view> keys;
+    for (const TransactionPlan::Command& command : plan_.commands) {
+      if (is_flush(*command.row) && is_flush_option(command.args.subspan(1))) break;
+      keys.insert(command.keys.begin(), command.keys.end());
+    }
+    for (const std::string_view key : keys) plan_.shares[plan_.share_of(key)].copied.emplace_back(key);
+  }
+
+  // Gives each shard one command with all its keys, and returns those shards.
+  std::vector<std::size_t> add_to_parts_by_shard(const TransactionPlan::Command& command) {
+    const auto stride = static_cast<std::size_t>(command.row->keys.step);
+    std::vector<std::vector<std::string_view>> pieces(plan_.shares.size(), {command.args.front()});
+    for (std::size_t at = 1; at + stride <= command.args.size(); at += stride)
+      std::ranges::copy(command.args.subspan(at, stride),
+                        std::back_inserter(pieces[plan_.share_of(command.args[at])]));
+    std::vector<std::size_t> parts;
+    for (const std::vector<std::string_view>& piece : pieces) {
+      if (piece.size() > 1) parts.push_back(add_to_part(*command.row, piece, piece[1]));
+    }
+    return parts;
+  }
+
   bool add(CommandArguments args) {
     const CommandRow* row = find_command_row(args);
     if (row == nullptr || row->has(kInternal) || row->id == CommandId::kWatch) return false;
-    // Among the commands that normally go to all shards, only SCRIPT and FUNCTION commands that do not write
-    // are allowed. They refer to the scripts of this server.
-    if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
+    // The SCRIPT and FUNCTION commands that do not write refer to the scripts of this server.
+    const bool is_about_scripts = row->group == CommandGroup::kScripting && !row->is_write();
+    if (row->routing == Routing::kScatter && !is_about_scripts && !is_about_all_keys(*row) && !is_flush(*row))
       return false;
     CommandKeys keys = keys_named_by(*row, args);
-    const bool runs_at_home = !can_run_in_part(*row, args, keys);
+    const bool runs_at_home = plan_.locks_all_keys() || !can_run_in_part(*row, args, keys);
     plan_.commands.push_back({row, args, std::move(keys), runs_at_home, {}});
     return true;
   }
@@ -162,6 +198,15 @@ class Planner {
   TransactionPlan& plan_;
   CommandArguments watched_;
 };
+
+// A flush is always accepted, because it is the last way to free disk space.
+DiskNeed disk_need_of(const TransactionPlan& plan) {
+  if (is_flush(*plan.row)) return DiskNeed::kNone;
+  const auto may_add = [](const TransactionPlan::Command& one) {
+    return is_script(*one.row) ? !one.row->is_read_only() : effects_of(*one.row, one.args).growth.adds;
+  };
+  return std::ranges::any_of(plan.commands, may_add) ? DiskNeed::kRoom : DiskNeed::kReserve;
+}
 
 }  // namespace
 
@@ -200,8 +245,20 @@ std::vector<std::string_view> TransactionPlan::written_keys(bool on_copies) cons
   return keys;
 }
 
+std::size_t TransactionPlan::outcome_bytes_max() const {
+  const bool has_log = std::ranges::any_of(topology->shards, &Shard::is_durable);
+  const std::size_t bytes = has_log ? limits::durable_command_bytes_max() : limits::transaction_bytes_max;
+  return std::max<std::size_t>(bytes, limits::ordinary_command_bytes_max) + limits::kMiB;
+}
+
+std::string TransactionPlan::probe_of_pop(std::string_view key) const {
+  const std::array<std::string_view, 2> args = {row->id == CommandId::kLmpop ? "llen" : "zcard", key};
+  return std::string(encoded_arguments(args).view());
+}
+
 bool TransactionPlan::has_copies() const {
-  return std::ranges::any_of(shares, [](const Share& share) { return !share.copied.empty(); });
+  return locks_all_keys() ||
+         std::ranges::any_of(shares, [](const Share& share) { return !share.copied.empty(); });
 }
 
 bool TransactionPlan::runs_at_home() const {
@@ -209,7 +266,7 @@ bool TransactionPlan::runs_at_home() const {
 }
 
 bool TransactionPlan::depends_on_locked_state() const {
-  return move || has_copies() ||
+  return move || pop || has_copies() ||
          std::ranges::any_of(shares, [](const Share& share) { return !share.watched.empty(); });
 }
 
@@ -231,27 +288,36 @@ std::size_t elements_returned_by(const CommandRow& row, CommandArguments args) {
   return row.has(kFast) && !may_have_count ? args.size() - 1 : 0;
 }
 
-Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology) {
-  TransactionPlan plan{.topology = std::move(topology), .row = command.row};
-  Planner planner(plan);
+std::vector<Slot> all_slots_within(KeyReach reach, const Topology& topology) {
+  const std::uint32_t units = reach == KeyReach::kAllDatabases
+                                  ? std::min<std::uint32_t>(topology.units(), unit_of(kOneRedis))
+                                  : kSlotCount;
+  std::vector<Slot> slots(units);
+  for (std::uint32_t unit = 0; unit < units; ++unit) slots[unit] = first_slot_of(unit);
+  return slots;
+}
+
+Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology, KeyReach reach) {
   if (command.row == nullptr) return Error{kMalformedAtomic};
-  // A session queues such a command while one shard has all slots.
-  bool has_all_keys = false;
-  for_each_command(*command.row, command.args,
-                   [&has_all_keys](const CommandRow& row, CommandArguments /*args*/) {
-                     has_all_keys = has_all_keys || is_about_all_keys(row);
-                   });
-  if (has_all_keys && is_transaction(*command.row))
-    return Error{"EXECABORT Transaction discarded because one of its commands needs all shards."};
+  TransactionPlan plan{.topology = std::move(topology),
+                       .row = command.row,
+                       .reach = std::max(reach, reach_of(*command.row, command.args, /*on_copies=*/true))};
+  Planner planner(plan);
   if (!planner.read(command)) return Error{kMalformedAtomic};
-  planner.make_shares();
+  planner.make_shares(command);
+  plan.disk_need = disk_need_of(plan);
   if (plan.shares.empty() || (!is_transaction(*plan.row) && plan.commands.size() != 1))
     return Error{kMalformedAtomic};
   // An element can be moved without copying its list or set, unless later commands in the same transaction
   // have to see the result.
   if (!is_envelope(*plan.row) && plan.commands.front().runs_at_home)
     plan.move = element_move_of(*plan.row, command.args);
-  if (!plan.move) {
+  if (plan.row->id == CommandId::kLmpop || plan.row->id == CommandId::kZmpop) {
+    const Result<PopOptions> pop = parse_pop(*plan.row, command.args);
+    if (!pop) return pop.error();
+    plan.pop = *pop;
+    plan.commands.front().runs_at_home = false;
+  } else if (!plan.move) {
     planner.plan_copies();
     planner.plan_parts();
   }

@@ -10,7 +10,10 @@
 #include "cluster/topology/topology.h"
 #include "common/command/effects.h"
 #include "common/command/envelopes.h"
+#include "common/command/key_reach.h"
+#include "common/command/pop_options.h"
 #include "dataserver/replica/transaction_part.h"
+#include "dataserver/replica/transaction_steps.h"
 #include "dataserver/transactions/element_move.h"
 
 namespace ringhold {
@@ -37,6 +40,8 @@ struct TransactionPlan {
   struct Share {
     Id128 shard;
     std::vector<Slot> slots;
+    LockNames keys;  // The keys to lock within `slots`. Empty if the whole slots are locked.
+
     std::vector<std::string> watched;  // The watched keys, each followed by its state at the WATCH.
     std::vector<std::string> copied;   // The keys that are copied to the coordinator.
     BareTransaction commands;          // The commands that the shard executes itself.
@@ -58,6 +63,18 @@ struct TransactionPlan {
   const CommandRow* row = nullptr;  // The command table's row for the client's command.
   std::string_view caller;          // The user whose access rights apply. See kAsUser.
   std::optional<ElementMove> move;  // Set for LMOVE and similar commands, which need no copies.
+  // Set for LMPOP and ZMPOP. Probes find the first key that has elements, and its shard executes the pop.
+  std::optional<PopOptions> pop;
+  // Beyond the named keys, the transaction locks all slots, and every command runs on copies.
+  KeyReach reach = KeyReach::kNamedKeys;
+  DiskNeed disk_need = DiskNeed::kRoom;
+
+  bool locks_all_keys() const { return reach != KeyReach::kNamedKeys; }
+  // Returns the maximum size of the commit record, which holds the commands for all shards and the replies that
+  // are already known.
+  std::size_t outcome_bytes_max() const;
+  // Returns the encoded read that tells how many elements a key of `pop` has.
+  std::string probe_of_pop(std::string_view key) const;
 
   // Returns the index in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
@@ -80,8 +97,11 @@ struct TransactionPlan {
 // Returns how many elements of its key the command may return, or 0 if it may return all.
 std::size_t elements_returned_by(const CommandRow& row, CommandArguments args);
 
-// `command` is the client's command, without the ATOMIC wrapper. On failure, the error's message is the reply
-// for the client.
-Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology);
+// `command` is the client's command, without the ATOMIC wrapper. `reach` is the least that it has to lock. On
+// failure, the error's message is the reply for the client.
+Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology,
+                                         KeyReach reach = KeyReach::kNamedKeys);
+// Returns the slots that a transaction locks if it reaches beyond its named keys, in ascending order.
+std::vector<Slot> all_slots_within(KeyReach reach, const Topology& topology);
 
 }  // namespace ringhold

@@ -61,15 +61,14 @@ class TransactionQueue::NextGroup {
 // --- into the queue ---
 
 void TransactionQueue::add(const TransactionPtr& transaction) {
-  transactions_per_slot_.resize(kSlotCount);
-  bool must_queue = transaction->has_been_sent_back() || transaction->uses_silent_shard();
-  for (const Slot slot : transaction->slots())
-    must_queue = transactions_per_slot_[slot.value]++ > 0 || must_queue;
+  const bool must_queue = transaction->has_been_sent_back() || transaction->locks_all_keys() ||
+                          transaction->uses_silent_shard() || used_keys_.overlaps(transaction->names());
+  used_keys_.add(transaction->names());
   if (must_queue) {
     transaction
         ->may_proceed();  // A command that was executed before gets its recorded reply without queueing.
   } else if (PlannedCommandPtr command = transaction->prepare()) {
-    for (const Slot slot : transaction->slots()) slots_tried_alone_.set(slot.value);
+    keys_tried_alone_.add(transaction->names());
     return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}});
   }
   enqueue(transaction, /*goes_first=*/false);
@@ -110,7 +109,7 @@ void TransactionQueue::resume_later(const TransactionPtr& transaction) {
 void TransactionQueue::forget(OpenTransaction& transaction) {
   if (transaction.history().is_charged_to_queue)
     reserved_memory_.resize(queued_bytes_ -= bytes_in_queue(transaction));
-  for (const Slot slot : transaction.slots()) --transactions_per_slot_[slot.value];
+  used_keys_.remove(transaction.names());
 }
 
 void TransactionQueue::remove(WaitingTransactions::iterator position) {
@@ -122,8 +121,7 @@ void TransactionQueue::remove(WaitingTransactions::iterator position) {
 
 bool TransactionQueue::is_ready(OpenTransaction& transaction) const {
   return transaction.stage() == OpenTransaction::Stage::kWaiting && !transaction.uses_silent_shard() &&
-         std::ranges::none_of(transaction.slots(),
-                              [this](Slot slot) { return slots_tried_alone_[slot.value]; });
+         !keys_tried_alone_.overlaps(transaction.names());
 }
 
 std::optional<PlannedTransaction> TransactionQueue::dequeue_and_plan(WaitingTransactions::iterator position) {
@@ -151,7 +149,7 @@ void TransactionQueue::start_group() {
     const auto position = next++;
     OpenTransaction& transaction = *position->second;
     const bool contends = std::ranges::any_of(
-        transaction.slots(), [this](Slot slot) { return contended_slots_.test(slot.value); });
+        transaction.names(), [this](LockName name) { return contended_slots_.test(name.slot.value); });
     if ((contends && contenders >= contending_transactions_max_) || !group.accepts(transaction) ||
         !is_ready(transaction))
       continue;
@@ -176,7 +174,7 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, AttemptKind kind) 
   for (auto member = members.all().rbegin(); member != members.all().rend(); ++member)
     enqueue(*member, /*goes_first=*/true);
   if (kind == AttemptKind::kTry) {
-    for (const Slot slot : members.all().front()->slots()) slots_tried_alone_.reset(slot.value);
+    keys_tried_alone_.remove(members.all().front()->names());
   } else {
     home_.last_group_duration =
         home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
@@ -195,7 +193,7 @@ void TransactionQueue::update_contention_limit(const GroupMembers& members) {
   if (contending_transactions_max_ == limits::group_members_max) contended_slots_.reset();
   for (const TransactionPtr& member : members.all()) {
     if (!member->is_open() || !member->history().was_left_for_next_group) continue;
-    for (const Slot slot : member->slots()) contended_slots_.set(slot.value);
+    for (const LockName name : member->names()) contended_slots_.set(name.slot.value);
   }
 }
 

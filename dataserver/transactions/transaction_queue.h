@@ -1,5 +1,5 @@
 // TransactionQueue decides when each transaction that this server coordinates tries to lock its slots. A
-// transaction that shares no slot with another one tries alone. The other transactions wait in order of
+// transaction that shares no key with another one tries alone. The other transactions wait in order of
 // arrival, and run in groups that share their locks, one group at a time. README.md#groups has the rules.
 //
 // Owned by the Coordinator.
@@ -8,6 +8,7 @@
 #include <map>
 
 #include "common/reactor/buffer_memory.h"
+#include "dataserver/replica/lock_counts.h"
 #include "dataserver/transactions/group_attempt.h"
 
 namespace ringhold {
@@ -58,11 +59,10 @@ class TransactionQueue {
   // The running two-phase commits, keyed by a running number.
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
   std::uint64_t last_attempt_number_ = 0;
-  // For each slot, the number of queued or running transactions that use it. Allocated on first use.
-  std::vector<std::uint32_t> transactions_per_slot_;
-  // The slots of the running transactions that have bypassed the queue. Queued transactions on these slots
-  // wait.
-  SlotSet slots_tried_alone_;
+  // The keys of the queued and running transactions.
+  LockCounts used_keys_;
+  // The keys of the running transactions that have bypassed the queue. Queued transactions on these keys wait.
+  LockCounts keys_tried_alone_;
   // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
   SlotSet contended_slots_;
   // The maximum number of transactions in the next group that may use `contended_slots_`.

@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import itertools
+import random
 import threading
 import time
 
@@ -12,8 +13,8 @@ import wire
 from harness.cluster import key_slot
 from processes import Failed
 from replay import Traffic, replaying
-from rows import OURS, Group, Row
-from systems_cluster import DurableCluster
+from rows import BEFORE, OURS, Group, Row
+from systems_cluster import DurableCluster, DurableClusterBefore
 
 WHERE = "proxy + 3 durable shards of one replica"
 KEYS_OF_A_SHARD = 2_000
@@ -29,17 +30,21 @@ def groups():
         Row("across.lmove", f"LMOVE between lists of {LONG_LIST:,} items on two shards, beside lists of ten; {WHERE}", long_beside_short),
         Row("across.hot", f"50 clients' transactions on the same two slots; {WHERE}", hot_slots),
         Row("across.brpop", f"BRPOP on four slots beside one, when the last has a job, with {IDLE_WAITERS} idle clients in BRPOP; {WHERE}", four_beside_one),
+        *(Row(f"across.{name}", f"{what}; {WHERE}", functools.partial(on_random_keys, **load)) for name, (what, load) in LOADS.items()),
     ]
+    slow = Row("across.mset100.slow", f"MSET of 100 keys, each sync 2 ms slower; {WHERE}", functools.partial(on_random_keys, count=100, pipeline_of=mset))
     cold = [
         group([Row(f"across.cold.s{shards}", f"such transactions on random keys of {shards} shards: CPU of one shard", cold_keys)], shards=shards)
         for shards in (2, 6)
     ]
     kill = Row("across.kill", "the longest wait for a slot whose transaction's home loses its leader; proxy + 2 × 3 replicas", killed_home)
-    return [group(rows, shards=3), *cold, Group((OURS,), lambda bench, _: contextlib.nullcontext(), [kill], rounds_max=3)]
+    slow_group = group([slow], shards=3, preload="slow_sync")
+    return [group(rows, shards=3), slow_group, *cold, Group((OURS,), lambda bench, _: contextlib.nullcontext(), [kill], rounds_max=3)]
 
 
 def group(rows, **options):
-    return Group((OURS,), lambda bench, _: replaying(bench, DurableCluster, keys_by_shard, replicas=1, **options), rows)
+    kinds = {OURS: DurableCluster, BEFORE: DurableClusterBefore}
+    return Group(tuple(kinds), lambda bench, name: replaying(bench, kinds[name], keys_by_shard, replicas=1, **options), rows)
 
 
 def client_of(system, port=None):
@@ -85,6 +90,33 @@ def multi_beside_set(bench, replay):
     many, many_sets = (timed(replay, pipelines, bench.connections) for pipelines in kinds)
     ratios = latency_ratio(*(timed(replay, pipelines) for pipelines in kinds))
     return {**ratios, "cpu_ratio": many["cpu_us"] / many_sets["cpu_us"], "ops_per_s": many["ops_per_s"]}
+
+
+def mget(keys):
+    return [("MGET", *keys)]
+
+
+def mset(keys):
+    return [("MSET", *(word for key in keys for word in (key, 1)))]
+
+
+LOADS = {
+    "mget10": ("MGET of 10 keys", {"count": 10, "pipeline_of": mget}),
+    "mget100": ("MGET of 100 keys", {"count": 100, "pipeline_of": mget}),
+    "mset10": ("MSET of 10 keys", {"count": 10, "pipeline_of": mset}),
+    "mset10.multi": ("MSET of 10 keys in MULTI", {"count": 10, "pipeline_of": lambda keys: [("MULTI",), *mset(keys), ("EXEC",)]}),
+    "zipf": ("MSET and MGET of 10 keys, some hot", {"count": 20, "pipeline_of": lambda keys: mset(keys[:10]) + mget(keys[10:]), "is_skewed": True}),
+}
+
+
+def on_random_keys(bench, replay, count, pipeline_of, is_skewed=False):
+    """Pipelines on `count` of a million keys. If `is_skewed`, their popularity follows Zipf's law."""
+    rng = random.Random(1)
+
+    def key():
+        return f"any:{int(1_000_000 ** rng.random()) if is_skewed else rng.randrange(1_000_000)}"
+
+    return timed(replay, (pipeline_of([key() for _ in range(count)]) for _ in range(100 if bench.quick else 5_000)), bench.connections)
 
 
 def pipelined(_bench, replay):

@@ -9,8 +9,8 @@ from random_strings import random_value
 # Exempt by docs/redis-compatibility.md: "Where Redis does not specify the order of a reply or the value of a cursor"
 UNORDERED = [b"HGETALL", b"HKEYS", b"HVALS", b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF", b"HSCAN", b"SSCAN", b"ZSCAN"]
 UNORDERED += [b"SPOP", b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER", b"RANDOMKEY", b"KEYS", b"SCAN", b"DBSIZE", b"@scan"]
-# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, a script must declare its keys"
-LEFT_OUT = UNORDERED + [b"FLUSHALL", b"FLUSHDB", b"SORT"]
+# Exempt by docs/redis-compatibility.md: "A script may call FLUSHALL only in database 0, and only if there is no second shard."
+LEFT_OUT = UNORDERED + [b"FLUSHALL", b"SORT"]
 # Redis keeps the sign of a score of minus zero in places, which comes from these.
 # Exempt by docs/redis-compatibility.md: "the sign of a zero may differ in a set that is a skiplist for another reason"
 _MINUS_ZERO = (b"-0", b"(-0", b"-1e-400")

@@ -27,7 +27,6 @@ class SortCommands:
         return self.tag + name
 
     def pattern(self, name):
-        # Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, patterns must begin with the key's own {tag}"
         return name if name in BY_NONE else self.tag + name
 
     def command(self, rng):

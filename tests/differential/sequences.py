@@ -39,9 +39,9 @@ _PICKS = (b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER")
 _PICKED_MAX = 10_000
 # The offset of a bit that makes a string of many megabytes, which is slow and tells nothing.
 _BITS_MAX = 1_000_000
-# Whose replies have no order, or that have none in a transaction of a cluster.
-# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, it also may not contain commands on all keys"
-_NOT_IN_TRANSACTIONS = (b"KEYS", b"SCAN", b"RANDOMKEY", b"DBSIZE", b"OBJECT", b"MEMORY", b"FLUSHALL", b"FLUSHDB", b"SCRIPT", b"FUNCTION")
+# Whose replies have no order, or are each server's own.
+# Exempt by docs/redis-compatibility.md: "These commands apply to all shards, and are not allowed inside MULTI."
+_NOT_IN_TRANSACTIONS = (b"KEYS", b"SCAN", b"RANDOMKEY", b"DBSIZE", b"OBJECT", b"MEMORY", b"FLUSHALL", b"SCRIPT", b"FUNCTION")
 # How often one begins, in the types that have some.
 _TRANSACTIONS = {"transactions": 0.2, "scripts": 0.05}
 _ALL_BITS = 1 << 32

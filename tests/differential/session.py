@@ -24,13 +24,8 @@ EXPIRE_SECONDS = 0.3
 # A command that waits has begun to do so, and the end of its time, by the clock that the servers see.
 WAIT_SECONDS = 0.05
 WAITED_MS = 1000
-# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, patterns must begin with the key's own {tag}"
-_OF_A_CLUSTER = (b"-ERR BY option of SORT denied ", b"-ERR GET option of SORT denied ")
 _BULK = re.compile(rb"\$\d")
 _ENCODING = re.compile(rb"\$\d\r\n(?:int|embstr|raw|intset|listpack|hashtable|skiplist)\r\n")
-# Exempt by docs/redis-compatibility.md: "If database 0 is on several shards, a script must declare its keys"
-# A script may have caught it.
-_OF_A_SCRIPT_IN_A_CLUSTER = b"ERR Script attempted to access a non local key in a cluster node"
 
 
 @dataclass
@@ -51,7 +46,7 @@ class Seen:
     commands: int = 0  # of the scripts, without their witnesses
     witnesses: int = 0
     judged: int = 0  # replies that differed, and are as good as each other
-    left: int = 0  # scripts that ended early, because one side alone has done something: see _OF_A_CLUSTER and end_if_encoded_anew
+    left: int = 0  # scripts that ended early, because one side alone has done something: see end_if_encoded_anew
     answered: set = field(default_factory=set)  # the commands that had a reply other than an error
 
 
@@ -213,7 +208,7 @@ class _Run:
         for i, one in enumerate(exchanges):
             if not is_error(one.theirs):
                 self.seen.answered.add(command_name(one.args))
-            if one.ours == one.theirs or self.left_the_tag(one) or self.version.excuses(one.args, one.ours, one.theirs):
+            if one.ours == one.theirs or self.version.excuses(one.args, one.ours, one.theirs):
                 continue
             if self.version.has_diverged(one.ours):
                 self.seen.left += 1
@@ -248,15 +243,6 @@ class _Run:
             if i >= first and asks and keys & copied:
                 self.seen.left += 1
                 raise _End
-
-    def left_the_tag(self, exchange):
-        told = exchange.ours.startswith(_OF_A_CLUSTER) or _OF_A_SCRIPT_IN_A_CLUSTER in exchange.ours
-        if not self.session.tagged or not told:
-            return False
-        if is_error(exchange.theirs):
-            return True
-        self.seen.left += 1
-        raise _End
 
 
 def command_name(args):

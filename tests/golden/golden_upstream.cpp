@@ -64,6 +64,7 @@ class UpstreamScript final : public CaseRunner, private ReplySink {
       if (words.back() != "unknown") topology_.offer(std::make_shared<const Topology>(next_));
       router_ = std::make_unique<Router>(proxy_.world(), RouterOptions(), topology_);
       client_ = std::make_unique<ClientPipeline>(*router_, 1);
+      client_->set_short(words.back() == "short");
     });
     return true;
   }
@@ -91,6 +92,7 @@ class UpstreamScript final : public CaseRunner, private ReplySink {
       client_->recheck_rights([](const UpstreamRequest& /*request*/) { return "NOPERM not any more"; });
     } else if (words[0] == "reconnect") {
       client_ = std::make_unique<ClientPipeline>(*router_, 2);
+      client_->set_short(false);
     } else if (words[0] == "counters") {
       const RouterFigures all = router_->report().totals;
       out_.lines.push_back(fmt::format("{} requests, {} retries, {} expired, {} uncertain", all.requests,

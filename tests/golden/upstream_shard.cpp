@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "common/wire/frame.h"
 
 namespace ringhold::golden {
@@ -54,8 +56,13 @@ void ScriptedShard::on_input() {
 
 void ScriptedShard::on_frame(PeerMessage type, std::string_view whole) {
   if (type == PeerMessage::kHello) {
-    send(WelcomeMessage{
-        shard_.name, {}, {}, loop_.wall_ms(), leadership(), kOwnLevel, shard_.replicas.front().text()});
+    send(WelcomeMessage{shard_.name,
+                        {},
+                        {},
+                        loop_.wall_ms(),
+                        leadership(),
+                        std::max(level_, kOldestPeerLevel),
+                        shard_.replicas.front().text()});
   } else if (type == PeerMessage::kPing) {
     PongMessage pong;
     pong.log_time = loop_.wall_ms();

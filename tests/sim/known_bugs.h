@@ -73,7 +73,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"turn-forgotten", "what was taken for a client is not known when it asks again"},
     {"pending-turn-overlooked",
      "a client that asks again while its element is being committed never gets it"},
-    {"parts-share-record", "one part of a command with a client's stamp counts as a repetition of another"},
     {"scatter-overtaken",
      "a command for all shards does not keep its place among the commands of its client"},
     {"functions-changed-twice",
@@ -239,6 +238,13 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"copy-behind-part", "a member of a group runs on a copy that lacks an earlier member's write"},
     {"watch-behind-write", "a member's WATCH overlooks an earlier member's write"},
     {"moves-share-element", "two moves in one group push the same element"},
+    // The results of one Redis on several shards
+    {"keys-split-by-shard", "MGET, MSET and DEL go to each shard separately"},
+    {"changes-ignored", "a marked read is answered although its keys have changed"},
+    {"one-change-unchecked", "a marked read that finds a change at one shard does not ask the others again"},
+    {"overtaken-script-repeated",
+     "a script that needs all keys is executed after later commands of its pipeline"},
+    {"short-pipeline-overtakes", "the commands of a short pipeline take effect in any order"},
     // Leader zones
     {"spread-undoes-rank", "leaders are spread into worse zones"},
     {"flapping-replica-leads", "a replica in a better zone leads as soon as it is back"},

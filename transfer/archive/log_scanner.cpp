@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "cluster/peer/messages.h"
@@ -10,6 +11,9 @@
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
 #include "common/tenants/tenants.h"
+#include "dataserver/replica/group_part.h"
+#include "dataserver/replica/transaction_part.h"
+#include "dataserver/replica/transaction_steps.h"
 
 namespace ringhold::transfer {
 
@@ -21,11 +25,22 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
   const CommandRow* row = find_command_row(args);
   DatabaseSet databases;
   if (row == nullptr) return databases;
-  for_each_command(*row, args, [&](const CommandRow& inner, Args command) {
-    if (!is_flush(inner) || !is_flush_option(command.subspan(1))) return;
-    if (inner.id != CommandId::kFlushall) return databases.add(database);
+  const auto add = [&](const CommandRow& flush) {
+    if (flush.id != CommandId::kFlushall) return databases.add(database);
     const std::string_view users = topology != nullptr ? topology->users : std::string_view();
     databases.add(TenantTable::of_users(users).databases_of_flushall(database));
+  };
+  // A flush across shards counts from its COMMIT, because a restore completes every committed transaction.
+  if (row->id == CommandId::kTransactStep &&
+      args[kStepKindArgument].starts_with(static_cast<char>(StepKind::kCommit))) {
+    const std::optional<CommitStep> commit = decode_step<CommitStep>(args[kStepBodyArgument]);
+    if (!commit || commit->outcome.parts.empty()) return databases;
+    for (const std::string_view part : parts_in(commit->outcome.parts.front().work)) {
+      for (const CommandRow* flush : flushes_in_part(part)) add(*flush);
+    }
+  }
+  for_each_command(*row, args, [&](const CommandRow& inner, Args command) {
+    if (is_flush(inner) && is_flush_option(command.subspan(1))) add(inner);
   });
   return databases;
 }

@@ -12,10 +12,12 @@ namespace ringhold::transfer {
 void OpenLocks::take_locked(ShardReplay& replay, const SlotSet& wanted) {
   LockedKeys locked{.log_time = replay.log_time()};
   for (const auto& [attempt, lock] : replay.locks().locks()) {
-    if (!std::ranges::all_of(lock->claim.slots, [&wanted](Slot slot) { return wanted[slot.value]; }))
-      continue;
+    const auto is_wanted = [&wanted](Slot slot) { return wanted[unit_of(slot)]; };
+    if (std::ranges::none_of(lock->claim.slots, is_wanted)) continue;
     locked.locks.push_back(lock);
-    for (const Slot slot : lock->claim.slots) locked.slots.set(slot.value);
+    for (const Slot slot : lock->claim.slots) {
+      if (is_wanted(slot)) locked.slots.set(unit_of(slot));
+    }
   }
   if (locked.locks.empty()) return;
   locked.store = replay.take_units(locked.slots);

@@ -54,7 +54,7 @@ Error too_large_to_follow(Words words) {
                        fmt::format("combines more than {} of keys in several slots, so the application would "
                                    "get an error, too: import with --database 0=one-redis, and serve it by a "
                                    "proxy's --one-redis",
-                                   format_bytes(limits::kCopyBytesMax)));
+                                   format_bytes(limits::kFollowedCopyBytesMax)));
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ Result<void> SpanningReader::run_on_copies(const SpanningWrite& write, WriteBatc
     const Result<ReplyValue> copy = read("VALUE", key);
     if (!copy) return copy.error();
     bytes += copy->text.size();
-    if (copy->is_null() || bytes > limits::kCopyBytesMax) return too_large_to_follow(write.words);
+    if (copy->is_null() || bytes > limits::kFollowedCopyBytesMax) return too_large_to_follow(write.words);
     if (Result<void> unpacked = unpack_keys(copy->text, store, kBeforeAllDeadlines); !unpacked)
       return unpacked;
   }
@@ -150,7 +150,8 @@ Result<void> SpanningReader::run_on_copies(const SpanningWrite& write, WriteBatc
   KeyToBatch sink(write.destination, shard, batch);
   Result<void> yielded =
       yield_keys(store, SlotSet().set(slot_of(write.destination).value), kBeforeAllDeadlines, sink);
-  return yielded && batch.bytes() > limits::kCopyBytesMax ? too_large_to_follow(write.words) : yielded;
+  return yielded && batch.bytes() > limits::kFollowedCopyBytesMax ? too_large_to_follow(write.words)
+                                                                  : yielded;
 }
 
 }  // namespace ringhold::transfer

@@ -182,7 +182,7 @@ std::optional<EvictionSampler::Victim> EvictionSampler::confirm(const Slice& sli
 }
 
 bool EvictionSampler::is_excluded(const Slice& slice, std::uint32_t slot, const Entry& entry) const {
-  return store_.stopped_.contains(Slot{static_cast<std::uint16_t>(slot)}) ||
+  return store_.stopped_.has_key(entry.key(), Slot{static_cast<std::uint16_t>(slot)}) ||
          (slice.picked != nullptr && slice.picked->contains(&entry));
 }
 

@@ -55,7 +55,7 @@ std::optional<std::uint64_t> Evictor::rank_of(Slot slot, const Entry& entry, Uni
                                               EvictionPolicy policy) {
   constexpr unsigned kHashBits = 64 - kEvictionRankBits;
   if (policy == EvictionPolicy::kNone || store_.is_loading() || !may_evict(entry, policy) ||
-      store_.stopped_.contains(slot) || spared().has(database_of(slot)))
+      store_.stopped_.has_key(entry.key(), slot) || spared().has(database_of(slot)))
     return std::nullopt;
   const std::uint64_t hash = HashOrder::of(entry.key(), store_.seed(slot)).value % (1U << kHashBits);
   return eviction_rank(entry, policy, now, store_.chance_) << kHashBits | hash;

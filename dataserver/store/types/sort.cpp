@@ -218,10 +218,9 @@ std::optional<StringValue> Lookups::value_of(std::string_view pattern, const Str
   return value;
 }
 
-// A look-up changes only what has expired, so it leaves the results of earlier ones valid.
-std::optional<StringValue> Lookups::find(std::string_view pattern, std::string_view element) {
+std::pair<std::string, std::string_view> Lookups::place_of(std::string_view pattern,
+                                                           std::string_view element) {
   const std::size_t star = pattern.find('*');
-  if (star == std::string_view::npos) return std::nullopt;
   std::string_view rest = pattern.substr(star + 1);
   std::string_view field;
   const std::size_t arrow = rest.find("->");
@@ -229,7 +228,13 @@ std::optional<StringValue> Lookups::find(std::string_view pattern, std::string_v
     field = rest.substr(arrow + 2);
     rest = rest.substr(0, arrow);
   }
-  const std::string key = std::string(pattern.substr(0, star)).append(element).append(rest);
+  return {std::string(pattern.substr(0, star)).append(element).append(rest), field};
+}
+
+// A look-up changes only what has expired, so it leaves the results of earlier ones valid.
+std::optional<StringValue> Lookups::find(std::string_view pattern, std::string_view element) {
+  if (!pattern.contains('*')) return std::nullopt;
+  const auto [key, field] = place_of(pattern, element);
   if (!field.empty()) {
     const auto fields = hashes::read(store_, key, now_);
     return fields ? fields->find(field) : std::nullopt;

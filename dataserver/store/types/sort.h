@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/byte_buffer.h"
@@ -56,6 +58,9 @@ class Lookups {
   // of a string, or, with "->field" behind it, of a hash. Nothing where there is no '*', no such key or
   // field, or a value of another type; nor once it is too much.
   std::optional<StringValue> value_of(std::string_view pattern, const StringValue& element);
+  // Returns the key to which a pattern with a '*' leads, and the field if it names one.
+  static std::pair<std::string, std::string_view> place_of(std::string_view pattern,
+                                                           std::string_view element);
   // More than one value of the greatest size.
   bool are_too_much() const { return bytes_ > limits::kRequestBytesMax; }
 

@@ -135,7 +135,7 @@ def a_flush_of_one_data_server():
     with ReplicatedCluster(1, 2) as cluster:
         node = cluster.proxy
         send(node, *[("SET", f"key:{number}", number) for number in range(100)])
-        send(cluster["b1"], ("FLUSHALL",))
+        send(cluster["b1"], ("READONLY",), ("FLUSHALL",))
         assert 0 < ask(node, "DBSIZE") < 100
         expect_words(expect_untouched(node, lambda: refused(node, "undo-flush", "--yes", "--replace"))["error"], "left alone")
         done(node, "undo-flush", "--yes")

@@ -175,7 +175,7 @@ def slots_wait_for_a_cache_that_is_down(edit):
 def lost_cache_is_given_up_by_forget(name):
     with Caches(3) as cluster:
         cluster.fill_databases()
-        kept = 300 - ask(cluster[name], "DBSIZE")
+        kept = 300 - send(cluster[name], ("READONLY",), ("DBSIZE",))[1]
         slots = str(cluster.slots()[name])
         others = "abc".replace(name, "")
         cluster[name].kill()

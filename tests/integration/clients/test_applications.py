@@ -151,8 +151,8 @@ def while_a_leader_is_killed_and_a_shard_replaced(application):
         eventually(lambda: shard_of_database(cluster, door, number) != old, "the data is at another shard", 40)
 
 
-# BullMQ and Bull build the names of keys within their scripts.
-IN_DATABASE_0 = {name: one for name, one in (APPLICATIONS | MORE_APPLICATIONS).items() if "bull" not in name and (FULL or name == "sidekiq")}
+# BullMQ builds the names of keys within its scripts.
+IN_DATABASE_0 = {name: one for name, one in (APPLICATIONS | MORE_APPLICATIONS).items() if FULL or name in ("sidekiq", "bullmq")}
 
 
 @case(timeout=240, variants=IN_DATABASE_0)

@@ -226,6 +226,7 @@ def dead_shard_is_forgotten():
     with ReplicatedCluster(1, 3) as cluster:
         pairs = cluster.fill(3000)
         with cluster["c1"].redis() as client:
+            client.execute_command("READONLY")
             gone = set(client.scan_iter(count=1000))
         assert 800 < len(gone) < 1200
         eventually(lambda: cluster.status()["total"]["keys"] == len(pairs), "the proxy has heard of all keys", 15, 0.1)

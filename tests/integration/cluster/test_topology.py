@@ -16,6 +16,7 @@ def check_keys(cluster, pairs):
         wrong = {key: value for key, value in zip(pairs, values) if value != pairs[key]}
         assert not wrong, f"{len(wrong)} of {len(pairs)} keys are wrong: {dict(list(wrong.items())[:5])}"
         servers = [cluster[name].redis() for name in cluster.slots() if name in cluster.servers]
+        assert all(server.readonly() for server in servers)
         assert client.dbsize() == sum(server.dbsize() for server in servers)
 
 

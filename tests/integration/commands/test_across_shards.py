@@ -117,7 +117,7 @@ def a_stuck_lock_is_named_and_does_not_spread():
 
 @case(slow=True)
 def the_size_of_keys_matters_only_for_copies():
-    with Cluster(3) as cluster, cluster.proxy.connect() as client:
+    with Cluster(3, dataserver_flags=("--buffer-memory", "128mb")) as cluster, cluster.proxy.connect() as client:
         for _ in range(70):
             client.command("RPUSH", "large", *[b"x" * 10_000] * 100)
         assert len(client.command("LMOVE", "large", "small", "LEFT", "LEFT")) == 10_000
@@ -131,11 +131,6 @@ def the_size_of_keys_matters_only_for_copies():
         assert "copy the key 'large' of 6" in refusal and "hash tag" in refusal, refusal
         assert "copy the key 'large'" in cluster.proxy.ringhold("status").stdout
         assert re.search(rb'ringhold_copied_key_bytes{shard="[abc]"} ', client.command("METRICS"))
-        assert client.command("LTRIM", "large", 0, 2999) == "OK"
-        assert "writes at most 16.0 MB" in str(client.command("RENAME", "large", "small"))
-        for words in (("MULTI",), ("DEL", "large"), ("SET", "small", bytes(18 << 20))):
-            client.command(*words)
-        assert "writes at most 16.0 MB" in str(client.command("EXEC"))
         assert client.command("LTRIM", "large", 0, 999) == "OK" and client.command("RENAME", "large", "small") == "OK"
         assert [client.command("LLEN", key) for key in ("large", "small")] == [0, 1000]
         assert client.command("DEL", "small") == 1 and client.command("COPY", "large", "small") == 0
@@ -187,10 +182,8 @@ def transactions_at_once_share_the_free_memory(eviction):
 
 
 @case()
-def a_script_reaches_only_the_keys_that_it_declares_and_its_user_may_use():
+def a_script_does_only_what_its_user_may():
     with Cluster(3) as cluster, cluster.proxy.connect("admin") as client:
-        assert "declare all its keys" in str(client.command("EVAL", "return redis.call('GET', 'third')", 2, "a", "b"))
-        assert "denied together with keys of other slots" in str(client.command("SORT", "{a}", "BY", "{a}*", "STORE", "b"))
         assert client.command("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+eval", "+get") == "OK"
         assert client.command("AUTH", "reader", "secret") == "OK"
         assert "ACL failure in script" in str(client.command("EVAL", PAY, 2, "a", "b"))

@@ -91,7 +91,8 @@ def a_push_waits_for_the_payload(is_direct):
         (queue, stream, other), (payload, *_) = keys_at_a_and_b(cluster, 3)
         with (cluster["a"] if is_direct else cluster.proxy).connect() as producer, cluster["a"].connect() as worker:
             assert producer.command("GET", payload) is None
-            commands = [("SET", payload, 1), ("LPUSH", queue, payload), ("XADD", stream, "1-1", "job", payload), ("SET", other, 1)]
+            # A shorter pipeline would keep its whole order.
+            commands = [("SET", payload, 1), ("LPUSH", queue, payload), ("XADD", stream, "1-1", "job", payload), *[("SET", other, 1)] * 2]
             cluster["b"].pause()
             try:
                 producer.send(b"".join(encode(*command) for command in commands))
@@ -99,7 +100,7 @@ def a_push_waits_for_the_payload(is_direct):
                 holds_for(lambda: worker.command("EXISTS", queue) + worker.command("EXISTS", stream) == 0, "the pushes wait", 0.1)
             finally:
                 cluster["b"].resume()
-            assert [producer.reply() for _ in commands] == ["OK", 1, b"1-1", "OK"]
+            assert [producer.reply() for _ in commands] == ["OK", 1, b"1-1", "OK", "OK"]
 
 
 @case(slow=True, variants={"through_a_proxy": False, "at_a_leader": True})

@@ -49,7 +49,8 @@ def waiters_stay_within_buffer_memory(place):
         assert [client.reply() for client in greedy[1:]] == ["OK"] * 5
 
 
-@case(slow=True, variants={"caches": lambda: Cluster(2), "logs": lambda: ReplicatedCluster(1, 2)})
+# A cache would give up the lock after its own deadline.
+@case(slow=True, variants={"caches": lambda: Cluster(2, dataserver_flags=SMALL[:2]), "logs": lambda: ReplicatedCluster(1, 2)})
 def blocking_commands_do_not_poll(place):
     with place() as cluster, contextlib.ExitStack() as stack:
         server = list(cluster.servers.values())[1]

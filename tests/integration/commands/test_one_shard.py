@@ -58,13 +58,13 @@ def removing_its_shard_does_not_spread_it():
 
 @case(timeout=90, variants=KINDS)
 def large_keys_are_not_copied(make):
-    """A transaction across shards copies at most 64 MB."""
     with make() as cluster, cluster.proxy.redis() as client:
         for _ in range(70):
             client.rpush("queue", *[b"j" * 10_000] * 100)
         assert client.rename("queue", "jobs")
         assert client.eval("return redis.call('ZADD', KEYS[2], 1, redis.call('LPOP', KEYS[1]))", 2, "jobs", "reserved") == 1
         assert client.llen("jobs") == 6999
+        assert not any("copy the key" in server.log() for server in cluster.servers.values() if server.alive())
 
 
 @case(timeout=60, variants=KINDS)
@@ -122,15 +122,17 @@ def the_plan_warns_of_undeclared_keys(make):
 
 
 @case(timeout=60, variants=KINDS)
-def a_script_that_meets_an_undeclared_key_on_two_shards_has_written_nothing(make):
+def a_script_that_meets_an_undeclared_key_on_two_shards_takes_effect_once(make):
     with make() as cluster, cluster.proxy.connect() as connection:
         cluster.write(cluster.entries(*cluster.servers))
         cluster.wait_shards("ab")
-        assert connection.command("RPUSH", "ids", 1) == 1
-        for script in (TAKE_JOB, TAKE_JOB.replace("call('HGET'", "pcall('HGET'")):
+        assert connection.command("HSET", "job:1", "data", "work") == 1
+        for call in ("call", "pcall"):
             for keys in (["ids"], ["ids", "other"]):
-                assert "non local key" in str(connection.command("EVAL", script, len(keys), *keys))
-                assert connection.command("LRANGE", "ids", 0, -1) == [b"1"]
+                assert connection.command("RPUSH", "ids", 1, 2) == 2
+                script = TAKE_JOB.replace("call('HGET'", f"{call}('HGET'") + f" -- {len(keys)}"
+                assert connection.command("EVAL", script, len(keys), *keys) == b"work"
+                assert connection.command("LPOP", "ids", 2) == [b"2"]
 
 
 @case(timeout=90, variants=KINDS)

@@ -167,16 +167,10 @@ def killed(client, script):
 
 @case(timeout=30)
 def keys_of_scripts_on_several_shards():
-    """A script has the keys of one slot, or a whole database; the error names the way out."""
     with Cluster(2) as cluster, cluster.proxy.redis() as client, cluster.proxy.redis(db=2) as whole:
         assert client.eval("return redis.call('SET', '{t}b', ARGV[1])", 1, "{t}a", "v") == "OK" and client.get("{t}b") == "v"
-        for script in ("return redis.call('GET', 'other')", "return redis.call('KEYS', '*')"):
-            try:
-                client.eval(script, 1, "{t}a")
-            except redis.ResponseError as error:
-                assert "non local key" in str(error) and '"databases": [0]' in str(error), error
-            else:
-                raise AssertionError(script)
+        assert client.eval("return redis.call('GET', 'other')", 1, "{t}a") is None
+        assert client.eval("return redis.call('KEYS', '*')", 1, "{t}a") == ["{t}b"]
         eventually(lambda: whole.eval("redis.call('MSET', 'a', 1, 'b', 2) return redis.call('KEYS', '*')", 0), "databases have places")
         assert sorted(whole.eval("return redis.call('KEYS', '*')", 0)) == ["a", "b"]
 

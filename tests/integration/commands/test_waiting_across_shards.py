@@ -285,9 +285,10 @@ def a_cache_does_not_pop_twice():
         cluster.proxy.start()
         cluster.wait_serving()
         with cluster.proxy.connect() as client, cluster["b"].connect() as direct:
+            direct.command("READONLY")
             key = next(key for key in map(str, range(100)) if client.command("RPUSH", key, *["x" * 500_000] * 3) and direct.command("DBSIZE"))
             relay.release(down=100_000)
-            client.send_command("LMPOP", 2, "none", key, "LEFT")
+            client.send_command("LMPOP", 2, key, "none", "LEFT")
             eventually(relay.is_holding, "the reply is on its way")
             relay.cut()
             assert str(client.reply())[:9] == "UNCERTAIN" and direct.command("LLEN", key) == 2

@@ -79,8 +79,8 @@ BACKUP = {
 ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_load_jobs_stuck": ("gauge", set()), "ringhold_archive_age_seconds": ("gauge", set())}
 # At a proxy, once there are tenants.
 TENANTS = {"ringhold_tenant_full": ("gauge", {"tenant", "database"})}
-# At a proxy, while there is such a key.
-COPIES = {"ringhold_copied_key_bytes": ("gauge", {"shard"})}
+# At a proxy, while there is such a key or script.
+COPIES = {"ringhold_copied_key_bytes": ("gauge", {"shard"}), "ringhold_script_locks_all_keys": ("gauge", {"script"})}
 PROXY = {
     "ringhold_shard_up": ("gauge", {"shard"}),
     "ringhold_shard_slots": ("gauge", {"shard"}),
@@ -104,6 +104,8 @@ PROXY = {
     "ringhold_shard_last_failover_seconds": ("gauge", {"shard"}),
     "ringhold_upstream_requests_total": ("counter", set()),
     "ringhold_upstream_retries_total": ("counter", set()),
+    "ringhold_reads_repeated_total": ("counter", set()),
+    "ringhold_reads_locked_total": ("counter", set()),
     "ringhold_upstream_deadlines_passed_total": ("counter", set()),
     "ringhold_elements_in_doubt_total": ("counter", set()),
     "ringhold_upstream_uncertain_writes_total": ("counter", set()),

@@ -86,6 +86,10 @@ CASES = {
         {'ringhold_tenant_full{job="ringhold", instance="p:1", tenant="shop", database="0"}': "1x40"},
         {'ringhold_tenant_full{job="ringhold", instance="p:1", tenant="shop", database="0"}': "0x40"},
     ),
+    "RingholdScriptLocksAllKeys": (
+        {'ringhold_script_locks_all_keys{job="ringhold", instance="p:1", script="f"}': "1x40"},
+        {'ringhold_script_locks_all_keys{job="ringhold", instance="p:1", script="f"}': "_x35 1x5"},
+    ),
     "RingholdLargeKeyCopied": (
         {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a"}': "2000000x40"},
         {'ringhold_copied_key_bytes{job="ringhold", instance="p:1", shard="a"}': "_x35 2000000x5"},

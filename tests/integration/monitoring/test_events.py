@@ -175,7 +175,7 @@ def a_flush_without_a_reply_is_uncertain():
         cluster["b"].pause()
         with cluster.proxy.connect() as client:
             client.send_command("FLUSHALL")
-            eventually(lambda: b"cmdstat_flushall" in ask(cluster["a"], "INFO commandstats"), "one shard has flushed")
+            eventually(lambda: re.search(rb'requests_in_flight{shard="[ab]"} [1-9]', ask(cluster.proxy, "METRICS")), "the flush has left")
         assert expect(cluster.proxy, "flush", r"FLUSHALL \(its outcome is unknown\)")[0]["uncertain"]
         cluster["b"].resume()
 

@@ -16,13 +16,13 @@ def commands_that_shards_answered():
         client.config_set("slowlog-log-slower-than", 0)
         client.set(a, "1")
         client.mset({a: "1", b: "x" * 200})  # over two shards
-        client.mset({a: "1", b: "x" * 100_000})  # more than is kept for the log
+        client.mset({a: "1", b: "x" * 100_000})
         client.dbsize()
         client.execute_command("DEBUG", "SLEEP", "0.2")
         client.config_set("slowlog-log-slower-than", -1)
         log = logged(client)
         trimmed = "x" * 128 + "... (72 more bytes)"
-        for command in (f"SET {a} 1", f"MSET {a} 1 {b} {trimmed}", "mset ...", "DBSIZE"):
+        for command in (f"SET {a} 1", f"MSET {a} 1 {b} {trimmed}", f"MSET {a} 1 {b} {trimmed.replace('72', '99872')}", "DBSIZE"):
             assert command.encode() in log, (command, list(log))
         assert log[b"debug sleep 0.2"] >= 200_000, log
         assert b"CONFIG SET slowlog-log-slower-than 0" in log, list(log)

@@ -145,10 +145,12 @@ def pipelined_writes_keep_their_order():
 
 @case(timeout=60)
 def all_keys_of_one_shard():
-    """A replica speaks for its shard, leader or not, and for no other."""
+    """To a client that knows Redis Cluster, a replica speaks for its shard, leader or not, and for no other."""
     with ReplicatedCluster(2, 2) as cluster:
         with cluster.proxy.redis() as client:
             assert client.mset({f"key:{number}": number for number in range(200)})
+            for server in cluster.servers.values():
+                cluster.owners(server)
             keys_of_b = cluster.leader("b").redis().dbsize()
             assert 0 < keys_of_b < 200
             assert cluster.followers("a")[0].redis("admin").flushall()

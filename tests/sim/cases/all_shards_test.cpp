@@ -96,10 +96,10 @@ TEST_CASE("all shards: a flush keeps its place in a pipeline while slots move") 
   }
 }
 
-TEST_CASE("all shards: a flush that is sent again clears each slot once") {
+TEST_CASE("all shards: a flush without locks that is sent again clears each slot once") {
   for (const std::uint32_t replicas : {0U, 1U}) {
     CAPTURE(replicas);
-    MovingWorld w(replicas);
+    MovingWorld w(replicas, 1, 0, kOldestPeerLevel);
     RespClient& client = w.connect();
     RespClient& other = w.connect(w.second_proxy());
     REQUIRE(w.ask(client, on_spread_keys("MSET", "old")) == "+OK\r\n");
@@ -147,7 +147,8 @@ TEST_CASE("all shards: at a data server, commands about scripts do not overtake 
 TEST_CASE("all shards: scripts go along with slots") {
   MovingWorld w(1);
   const std::string text = "#!lua flags=no-writes\nreturn 7";
-  const std::string name = w.ask(w.connect(w.server(0).address), {"SCRIPT", "LOAD", text}).substr(5, 40);
+  const std::string name =
+      w.ask_all(w.connect(w.server(0).address), {{"ASKING"}, {"SCRIPT", "LOAD", text}}).substr(5, 40);
   RespClient& client = w.connect();
   const Words call = {"EVALSHA", name, "1", key_of(w, "s1")};
   REQUIRE(w.ask(client, call).starts_with("-NOSCRIPT"));

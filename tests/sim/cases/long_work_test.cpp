@@ -102,8 +102,9 @@ TEST_CASE("long work: nobody waits for a home that has stopped") {
 }
 
 TEST_CASE("long work: a value that is too large to be written is refused before it is unpacked") {
-  LongWorkWorld w(50'000);
+  LongWorkWorld w(100'000);
   const testing::ShrunkLimit writes(limits::ordinary_command_bytes_max, 20'000);
+  const testing::ShrunkLimit values(limits::durable_value_bytes_max, 20'000);
   const auto before = w.work();
   CHECK(w.ask(w.client, {"RENAME", w.source, w.target}).find("writes at most") != std::string::npos);
   CHECK((w.work() - before).count() < w.building.count() / 2);

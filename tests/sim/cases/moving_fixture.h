@@ -11,14 +11,16 @@ using Words = std::vector<std::string>;
 
 struct MovingWorld : ClusterWorld {
   // `replicas`: 0 for caches.
-  explicit MovingWorld(std::uint32_t replicas, std::uint64_t seed = 1, std::uint64_t snapshot_log_bytes = 0)
+  explicit MovingWorld(std::uint32_t replicas, std::uint64_t seed = 1, std::uint64_t snapshot_log_bytes = 0,
+                       ReleaseLevel level = kOwnLevel)
       : ClusterWorld(Plan{.seed = seed,
                           .servers = 2,
                           .replicas = replicas,
                           .snapshot_log_bytes = snapshot_log_bytes,
                           .spares = 0,
                           .proxies = 2,
-                          .moves_slots = true}) {
+                          .moves_slots = true,
+                          .first_level = level}) {
     REQUIRE(is_complete_within(*this, seconds(5)));
     sim.run_for(seconds(1));
   }

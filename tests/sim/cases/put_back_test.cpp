@@ -29,6 +29,10 @@ struct LeavingWorker : ClusterWorld {
     REQUIRE(ask(producer, {"RPUSH", queue, element}) == ":1\r\n");
     REQUIRE(length() == ":0\r\n");
   }
+  // Sends the command so often that later commands on other keys need not wait for it.
+  void send_long_pipeline(const std::vector<std::string>& command) {
+    for (std::uint32_t i = 0; i < limits::kOrderedPipelineDefault; ++i) send(worker, command);
+  }
   void leave() {
     sim.run_on(*loops.front(), [&] { worker.stream->abort(); });
   }
@@ -94,27 +98,24 @@ TEST_CASE("put back: the element waits until a full shard has room") {
 }
 
 TEST_CASE("put back: the element returns although an earlier command of its client is unanswered") {
-  for (const bool is_split : {false, true}) {
-    CAPTURE(is_split);
-    LeavingWorker w;
-    const std::string far = key_of(w, w.server(1).shard);
-    w.server(1).process->pause();
-    w.send(w.worker, {"DEL", far, is_split ? w.queue : far});
-    w.leave_and_push("job");
-    w.proxy().resume();
-    w.sim.run_for(milliseconds(500));
-    CHECK(w.length() == ":1\r\n");
-  }
+  LeavingWorker w;
+  w.server(1).process->pause();
+  w.send_long_pipeline({"DEL", key_of(w, w.server(1).shard)});
+  w.leave_and_push("job");
+  w.proxy().resume();
+  w.sim.run_for(milliseconds(500));
+  CHECK(w.length() == ":1\r\n");
 }
 
 TEST_CASE("put back: an element that waits behind an earlier reply returns when its client leaves") {
   LeavingWorker w;
   w.server(1).process->pause();
-  w.send(w.worker, {"DEL", key_of(w, w.server(1).shard)});
+  w.send_long_pipeline({"DEL", key_of(w, w.server(1).shard)});
   w.send(w.worker, {"BLPOP", w.queue, "0"});
   w.sim.run_for(milliseconds(50));
   REQUIRE(w.ask(w.producer, {"RPUSH", w.queue, "job"}) == ":1\r\n");
   w.sim.run_for(milliseconds(100));
+  REQUIRE(w.length() == ":0\r\n");
   w.leave();
   w.sim.run_for(milliseconds(500));
   CHECK(w.length() == ":1\r\n");

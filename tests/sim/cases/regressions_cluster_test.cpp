@@ -56,7 +56,7 @@ TEST_CASE("regression: a command on all keys does not overtake its client's own 
   RespClient& client = w.connect(w.server(0).address, Role::kAdmin);
   const std::vector<std::string> mset = {"MSET", key_of(w, w.server(0).shard), "1",
                                          key_of(w, w.server(1).shard), "2"};
-  CHECK(w.ask_all(client, {mset, {"DBSIZE"}}) == ":1\r\n");
+  CHECK(w.ask_all(client, {mset, {"DBSIZE"}}) == ":2\r\n");
   CHECK(w.ask_all(client, {mset, {"FLUSHALL"}}) == "+OK\r\n");
   CHECK(w.ask(client, {"DBSIZE"}) == ":0\r\n");
 }

@@ -273,7 +273,7 @@ TEST_CASE("regression: a command on several slots that came before the topology 
   CHECK(w.ask(*clients.front(), {"SMEMBERS", "to"}) == "*1\r\n$6\r\nmember\r\n");
 }
 
-TEST_CASE("regression: a command on all keys that was queued before a second shard came does not run") {
+TEST_CASE("regression: a command on all keys that was queued before a second shard came covers both") {
   ByHand w(2, 1);
   const std::vector<ShardSpec> both = w.listed;
   w.begin_without_second();
@@ -290,8 +290,10 @@ TEST_CASE("regression: a command on all keys that was queued before a second sha
   REQUIRE(w.ask_all(proxied, {{"MULTI"}, {"INCR", "x"}, {"INCR", "y"}, {command}}) == "+QUEUED\r\n");
   w.list(both);
   REQUIRE_FALSE(w.topology()->has_one_owner());
-  for (RespClient* client : {&direct, &proxied}) CHECK(w.ask(*client, {"EXEC"}).starts_with("-EXECABORT "));
-  CHECK(w.ask(direct, {"GET", "x"}) == "$1\r\n1\r\n");
+  const bool flushes = command == "FLUSHDB";
+  CHECK(w.ask(proxied, {"EXEC"}) == (flushes ? "*3\r\n:2\r\n:1\r\n+OK\r\n" : "*3\r\n:2\r\n:1\r\n:2\r\n"));
+  CHECK(w.ask(direct, {"EXEC"}) == (flushes ? "*2\r\n:1\r\n+OK\r\n" : "*2\r\n:3\r\n:2\r\n"));
+  CHECK(w.ask(direct, {"EXISTS", "x", "y"}) == (flushes ? ":0\r\n" : ":2\r\n"));
 }
 
 }  // namespace

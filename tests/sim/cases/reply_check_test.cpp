@@ -61,7 +61,7 @@ TEST_CASE("replies of another request are nonsense") {
   CHECK(judge(scan, "*2\r\n$1\r\nx\r\n*0\r\n").kind == Judgement::Kind::kNonsense);
 }
 
-TEST_CASE("errors: most say that nothing was done, UNCERTAIN and errors about several keys leave it open") {
+TEST_CASE("errors: most say that nothing was done, and UNCERTAIN leaves it open") {
   SimCommand set = command(ReplyShape::kOk, OpKind::kSet);
   CHECK(judge(set, "-CLUSTERDOWN shard 'a' is unreachable\r\n").kind == Judgement::Kind::kError);
   CHECK(set.operations[0].outcome == Outcome::kNot);
@@ -69,7 +69,7 @@ TEST_CASE("errors: most say that nothing was done, UNCERTAIN and errors about se
   CHECK(set.operations[0].outcome == Outcome::kUnknown);
   SimCommand mset = command(ReplyShape::kOk, OpKind::kSet, 2);
   CHECK(judge(mset, "-CLUSTERDOWN shard 'a' is unreachable\r\n").kind == Judgement::Kind::kError);
-  CHECK(mset.operations[0].outcome == Outcome::kUnknown);
+  CHECK(mset.operations[0].outcome == Outcome::kNot);
 }
 
 }  // namespace

@@ -176,6 +176,7 @@ struct RouterWorld : AcceptHandler {
   std::unique_ptr<ClientPipeline> new_client() {
     std::unique_ptr<ClientPipeline> pipeline;
     on_router([&] { pipeline = std::make_unique<ClientPipeline>(*router, ++clients); });
+    pipeline->set_short(false);
     return pipeline;
   }
   void submit(ClientPipeline& pipeline, const std::vector<std::string_view>& args, std::uint64_t tag,

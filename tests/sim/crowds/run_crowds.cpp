@@ -182,7 +182,7 @@ class CrowdsRun {
     site_.settle();
   }
 
-  // Exempt by docs/databases.md: "slots that it has locked on **other** shards get"
+  // Exempt by docs/databases.md: "keys that it has locked on **other** shards get"
   // So the stopped shard is no request's home: it has neither a first key nor a hot one.
   void stop_a_shard() {
     const std::string shard = rng_.pick(servers()).shard;

@@ -66,6 +66,8 @@ CallDraw::CallDraw(const Options& options)
               .chatter = rng_.below(10),
               .split = draw_share(rng_, 5),
               .repetition = rng_.below(3)};
+  SimRng reach(options.seed, "undeclared keys");
+  percent_.undeclared = reach.one_in(2) ? draw_share(reach, 30) : 0;
   depth_max_ = rng_.pick(std::array{2, 6, 16});
   for (std::int64_t i = rng_.between(1, 3); i > 0; --i) types_.push_back(rng_.pick(key_types()));
   if (options.large_bytes > 0) {
@@ -139,8 +141,7 @@ bool CallDraw::suits(const CommandRow& row, Inside inside) const {
                                   row.id == CommandId::kXinfoStream;
   if (inside == Inside::kTransaction && differs_by_replica && !options_.reads_layout_in_transactions)
     return false;
-  if (row.routing != Routing::kScatter) return true;
-  return situation_.is_at_proxy && (inside == Inside::kPipeline || groups_.front().database.is_whole());
+  return row.routing != Routing::kScatter || situation_.is_at_proxy;
 }
 
 const CommandRow& CallDraw::row_for(Inside inside) {
@@ -161,9 +162,7 @@ Call CallDraw::command(const CommandRow& row, Inside inside, std::size_t words_m
   for (;;) {
     Call call = commands_.draw(row, {groups, rng_.pick(types_), words_max, situation_.now});
     call.is_exclusive = situation_.is_exclusive;
-    // Patterns do not lead to other slots.
-    const bool has_pattern = row.keys.patterns && (call.has_word("BY") || call.has_word("GET"));
-    if (options_.is_untagged && !call.group.database.is_whole() && has_pattern) continue;
+
     // Scripts may not say BLOCK.
     if (inside == Inside::kPipeline || inside == Inside::kTransaction || !call.has_word("BLOCK")) return call;
   }
@@ -194,8 +193,7 @@ std::vector<Call> CallDraw::series(Inside inside, std::size_t words_max) {
   constexpr std::size_t kRoomOfAnyCommand = 20;
   std::vector<Call> calls;
   for (std::int64_t left = rng_.between(1, 6); left > 0 && words_max > kRoomOfAnyCommand; --left) {
-    const bool may_flush =
-        situation_.is_exclusive && groups_.front().database.is_whole() && inside != Inside::kReadOnlyScript;
+    const bool may_flush = situation_.is_exclusive && inside != Inside::kReadOnlyScript;
     std::vector<Call> more;
     if (inside == Inside::kTransaction && rng_.percent(percent_.script)) {
       calls.push_back(script(words_max - 1));
@@ -254,8 +252,10 @@ Call CallDraw::script(std::size_t words_max) {
   }
   if (options_.is_untagged) {
     std::set<std::string> declared = {commands_.key(call.group, types_.front())};
+    const bool declares_all = percent_.undeclared == 0 || !rng_.percent(percent_.undeclared);
     for (const Call& inner : call.inner) {
-      if (!inner.row->has(kPubSub)) std::ranges::copy(inner.keys(), std::inserter(declared, declared.end()));
+      if (declares_all && !inner.row->has(kPubSub))
+        std::ranges::copy(inner.keys(), std::inserter(declared, declared.end()));
     }
     call.words.push_back(std::to_string(declared.size()));
     call.words.insert(call.words.end(), declared.begin(), declared.end());

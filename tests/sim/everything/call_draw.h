@@ -24,7 +24,7 @@ class CallDraw {
     std::span<const KeyGroup> groups;  // whose keys it may use
     std::string library;               // that it may use; empty: none
     bool is_exclusive = false;         // it may use all keys and libraries
-    bool is_at_proxy = true;           // at a data server, commands on all keys mean one shard
+    bool is_at_proxy = true;           // at a data server, commands on all keys may mean one shard
     bool has_resp3 = false;
     const KeyGroup* watched = nullptr;  // one of `groups`, in which it watches keys
     UnixMs now = 0;
@@ -76,7 +76,7 @@ class CallDraw {
   std::vector<std::string_view> types_;
   Rows on_keys_;  // a row stands here as often as it is likely
   struct {
-    std::uint64_t transaction, script, watch, library, chatter, split, repetition;
+    std::uint64_t transaction, script, watch, library, chatter, split, repetition, undeclared;
   } percent_{};
   std::int64_t depth_max_ = 1;
   std::int64_t versions_ = 0;

@@ -71,9 +71,8 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
   if (entrance_of(*call.row) == Entrance::kFrame && call.row->id != CommandId::kWatch)
     connection.watched.clear();
   // Exempt by docs/errors.md: "took effect once, or not at all, or may still do so within moments"
-  // Exempt by docs/errors.md: "over several shards may have been executed on some of them"
-  const bool has_parts = call.row->routing == Routing::kSplit || call.row->routing == Routing::kScatter;
-  if (is_uncertain(reply) || (has_parts && is_refusal(reply))) {
+  // Exempt by docs/errors.md: "A change of functions may have reached only some shards"
+  if (is_uncertain(reply) || (entrance_of(*call.row) == Entrance::kLibrary && is_refusal(reply))) {
     doubt(call);
     return !call.writes();
   }
@@ -399,7 +398,7 @@ bool Oracle::has_certain_reply(const Call& call) const {
   // The reply shows whether that date had passed by the shard's clock.
   if (call.has_near_date && call.row->group == CommandGroup::kHash) return false;
   if (call.row->gather == Gather::kConcat) return true;
-  // Exempt by docs/databases.md: "KEYS and DBSIZE act on each shard at a different instant"
+  // Other clients may be changing their keys.
   if (call.row->routing == Routing::kScatter) return call.is_exclusive && !has_uncertain_keys(database, "");
   if (call.row->keys.patterns) return !has_uncertain_keys(database, call.group.prefix);
   const bool compares_deadlines = call.has_word("GT") || call.has_word("LT");

@@ -75,7 +75,6 @@ ReplyValue PlainStore::execute(const Words& words, Database database, const Sett
                          .store = store_,
                          .now = setting.now,
                          .seed = std::uint64_t{1},
-                         .clustered = !database.is_whole(),
                          .in_script = setting.in_script};
   run_handler(*row, context);
   while (store_.free_slice(limits::free_slice_entries)) {

@@ -123,8 +123,7 @@ void ClientConnection::send(SimCommand command) {
   record.all_shards = waiting.command.shape == ReplyShape::kKeys ||
                       waiting.command.shape == ReplyShape::kScan || waiting.command.args[0] == "DBSIZE";
   if (waiting.command.lock_time.count() > 0) record.keys.push_back(waiting.command.first_key());
-  // Each key is judged by itself.
-  // Exempt by docs/databases.md: "are split by shard, and may see half a transaction"
+  // Each key is judged by itself. The Exchange judges such commands as a whole.
   for (Operation& op : waiting.command.operations) {
     record.keys.push_back(op.key);
     op.id = run.operations.size();

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "common/base/text.h"
 #include "tests/sim/world/process.h"
@@ -24,6 +26,12 @@ constexpr const char* kPayByBalance = R"(
   local amount = (tonumber(redis.call('GET', KEYS[1])) or 0) % 7 + 1
   redis.call('DECRBY', KEYS[1], amount)
   return redis.call('INCRBY', KEYS[2], amount))";
+constexpr const char* kPayUndeclared = R"(
+redis.call('DECRBY', KEYS[1], 3)
+return redis.call('INCRBY', ARGV[1], 3))";
+constexpr const char* kAppendAndRead = R"(
+redis.call('APPEND', KEYS[1], 'a')
+return ARGV[1] and redis.call('EXISTS', ARGV[1]) or 0)";
 constexpr const char* kRaiseBoth = R"(
   local next = (tonumber(redis.call('GET', KEYS[1])) or 0) + 1
   return redis.call('MSET', KEYS[1], next, KEYS[2], next))";
@@ -38,6 +46,12 @@ constexpr const char* kWriteJournal = R"(
 
 std::string place(std::string_view kind, std::uint64_t number) {
   return fmt::format("{}:{}", kind, number % kPlaces);
+}
+
+// Returns the command with the keys of all places of this kind.
+std::vector<std::string> on_all_places(std::vector<std::string> command, std::string_view kind) {
+  for (std::uint64_t i = 0; i < kPlaces; ++i) command.push_back(place(kind, i));
+  return command;
 }
 
 std::string line_key(std::uint64_t number) {
@@ -66,7 +80,7 @@ void Trader::go_on() {
   }
   if (only_reads_ && !books_.is_over) return read_in_time();
   if (books_.is_one_line && !books_.is_over) return join_line();
-  switch (books_.is_over ? 0 : rng().below(10)) {
+  switch (books_.is_over ? 0 : rng().below(books_.has_old_servers ? 10 : 17)) {
     case 0:
       return audit();
     case 1:
@@ -81,6 +95,19 @@ void Trader::go_on() {
       return read_counters();
     case 6:
       return follow_own_writes();
+    case 10:
+    case 11:
+      return look();
+    case 12:
+      return find_name();
+    case 13:
+      return write_twins();
+    case 14:
+      return pop_from_any();
+    case 15:
+      return send_short_pipeline();
+    case 16:
+      return change_reach();
     default:
       return write_journal();
   }
@@ -96,7 +123,7 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
       ++books_.answers;
       return then(replies);
     }
-    // Exempt by docs/databases.md: "16 MB of writes, or 1 s of a script"
+    // Exempt by docs/databases.md: "160 MB of writes, or 1 s of a script"
     const bool is_passing = failure->text.starts_with("CLUSTERDOWN") ||
                             failure->text.starts_with("UNCERTAIN") ||
                             failure->text.find("was ended after a second") != std::string::npos;
@@ -113,6 +140,8 @@ void Trader::transfer() {
   const std::string from = place("account", number);
   const std::string to = place("account", number + 1 + rng().below(kPlaces - 1));
   const auto rest_then = [this](const Replies&) { rest(); };
+  if (!books_.has_old_servers && rng().one_in(8))
+    return send({{"EVAL", kPayUndeclared, "1", from, to}}, rest_then);
   if (rng().one_in(2)) return send({{"EVAL", kPayByBalance, "2", from, to}}, rest_then);
   send({{"MULTI"}, {"DECRBY", from, "5"}, {"INCRBY", to, "5"}, {"EXEC"}}, rest_then);
 }
@@ -143,6 +172,8 @@ void Trader::audit() {
           fmt::format("somebody has seen half a transaction: money {}, {} and {} tokens, counters {} and {}",
                       sums[0], sums[1], sums[2], left, number_in(all[0].elements[1])));
     check_counter(left, least);
+    if (is_last && books_.lead_of_second > books_.unconfirmed_firsts)
+      books_.complain("a command of a short pipeline has overtaken the one before it");
     has_closed_ = is_last;
     rest();
   });
@@ -239,6 +270,101 @@ void Trader::write_journal() {
         }
         rest();
       });
+}
+
+// Reads of one pipeline never go back in time.
+void Trader::look() {
+  const Command read = on_all_places({"MGET", "left", "right"}, "account");
+  send(std::vector(rng().one_in(2) ? 1 : 6, read),
+       [this, before = std::max(books_.seen, books_.counted)](const Replies& replies) {
+         std::int64_t least = before;
+         for (const ReplyValue& reply : replies) {
+           std::int64_t money = 0;
+           for (const ReplyValue& balance : std::span(reply.elements).subspan(2)) money += number_in(balance);
+           const std::int64_t left = number_in(reply.elements[0]);
+           if (money != 0 || left != number_in(reply.elements[1]))
+             books_.complain(fmt::format("an MGET has seen half a transaction: money {}, counters {} and {}",
+                                         money, left, number_in(reply.elements[1])));
+           check_counter(left, std::exchange(least, left));
+         }
+         rng().one_in(3) ? rest() : look();
+       });
+}
+
+void Trader::find_name() {
+  const Command read = rng().one_in(2) ? Command{"KEYS", "name:*"} : on_all_places({"EXISTS"}, "name");
+  send({read}, [this, name = read.front()](const Replies& replies) {
+    const std::int64_t count = replies[0].integer + std::ssize(replies[0].elements);
+    if (count != 1) books_.complain(fmt::format("{} has found a renamed key {} times", name, count));
+    rest();
+  });
+}
+
+// The twins are only ever set together and deleted together.
+void Trader::write_twins() {
+  Command write = on_all_places({"DEL"}, "twin");
+  if (!rng().one_in(3)) {
+    write = {"MSET"};
+    const std::uint64_t value = rng().next();
+    for (std::uint64_t i = 0; i < kPlaces; ++i)
+      write.insert(write.end(), {place("twin", value % kPlaces + i), std::to_string(value)});
+  }
+  send({write, on_all_places({"MGET"}, "twin")}, [this](const Replies& replies) {
+    const std::vector<ReplyValue>& twins = replies[1].elements;
+    if (std::ranges::count(twins, twins.front().text, &ReplyValue::text) != kPlaces)
+      books_.complain("an MSET or DEL has left a mixture");
+    if (replies[0].integer % static_cast<std::int64_t>(kPlaces) != 0)
+      books_.complain("a DEL has found only some keys of an MSET");
+    rest();
+  });
+}
+
+// Each pop follows a push, so there is always an element, although it may be on its way to another list.
+void Trader::pop_from_any() {
+  const std::uint64_t from = rng().below(kPlaces);
+  Command pop = on_all_places({"LMPOP", std::to_string(kPlaces)}, "pool");
+  pop.emplace_back("LEFT");
+  send({{"RPUSH", place("pool", from), "job"}}, [this, from, pop](const Replies&) {
+    const Command move = {"LMOVE", place("pool", from), place("pool", from + 1), "LEFT", "LEFT"};
+    send({rng().one_in(2) ? move : Command{"PING"}, pop}, [this](const Replies& replies) {
+      if (replies[1].is_null()) books_.complain("an LMPOP has found nothing, although a list had an element");
+      rest();
+    });
+  });
+}
+
+void Trader::send_short_pipeline() {
+  if (rng().one_in(2)) {
+    return send({{"GET", "second"}, {"GET", "first"}}, [this](const Replies& replies) {
+      books_.lead_of_second = std::max(books_.lead_of_second, number_in(replies[0]) - number_in(replies[1]));
+      rng().one_in(4) ? rest() : send_short_pipeline();
+    });
+  }
+  ++books_.unconfirmed_firsts;
+  send({{"INCR", "first"}, {"INCR", "second"}}, [this](const Replies&) {
+    --books_.unconfirmed_firsts;
+    rest();
+  });
+}
+
+// A new script stays within its declared key at first, and then uses another one.
+void Trader::change_reach() {
+  const std::string name = fmt::format("{}:{}", loop().process().name(), ++own_writes_);
+  const std::string script = fmt::format("-- {}{}", name, kAppendAndRead);
+  const auto reach_out = [this, name, script](const std::string& so_far) {
+    ask({{"EVAL", script, "1", name, "founded"}, {"APPEND", name, "b"}, {"GETDEL", name}},
+        [this, so_far](const Replies& replies) {
+          // Exempt by docs/scripts.md: "later commands of its pipeline have been sent already"
+          const bool is_refused = !so_far.empty() && replies[0].text.starts_with("TRYAGAIN");
+          if (std::ranges::any_of(std::span(replies).subspan(is_refused ? 1 : 0), &ReplyValue::is_error))
+            return give_up();
+          if (replies[2].text != so_far + (is_refused ? "b" : "ab"))
+            books_.complain(fmt::format("a script that needs all keys has left '{}'", replies[2].text));
+          rest();
+        });
+  };
+  if (rng().one_in(2)) return reach_out("");
+  send({{"EVAL", script, "1", name}}, [reach_out](const Replies&) { reach_out("a"); });
 }
 
 // Its first key is in the slot of an account, which others lock.

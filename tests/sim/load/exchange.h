@@ -5,7 +5,8 @@
 // all of them at once finds the same sums. Two counters are always raised together: they count each
 // transaction that was executed, and after a read of one, the other is never lower. A pipeline reads its own
 // writes, also where others lock its slots. Transactions on journals are kept as a history, for
-// check_serializability.
+// check_serializability. Commands on several keys, scripts with undeclared keys and short pipelines have to give
+// the results of one Redis, too.
 #pragma once
 
 #include <functional>
@@ -21,11 +22,16 @@ namespace ringhold::sim {
 struct ExchangeBooks {
   std::function<void(const std::string&)> complain;
   bool is_over = false;
-  bool is_one_line = false;  // all transactions lock the same keys, which some traders only read
-  std::int64_t seen = 0;     // the most that anybody has read of a counter
-  std::int64_t counted = 0;  // transactions on the counters that were executed
-  std::int64_t open = 0;     // ... that may have been, or may still be
+  bool is_one_line = false;      // all transactions lock the same keys, which some traders only read
+  bool has_old_servers = false;  // they split commands by shard, and cannot lock all keys
+  std::int64_t seen = 0;         // the most that anybody has read of a counter
+  std::int64_t counted = 0;      // transactions on the counters that were executed
+  std::int64_t open = 0;         // ... that may have been, or may still be
   std::uint64_t answers = 0;
+  // Short pipelines raise one counter and then another.
+  std::int64_t unconfirmed_firsts = 0;  // pipelines whose first command may not have been executed
+  std::int64_t lead_of_second = 0;      // the most by which anybody has seen the second counter ahead
+
   std::vector<ListTransaction> journal;
 };
 
@@ -55,6 +61,12 @@ class Trader final : public Talker {
   void read_counters();
   void follow_own_writes();
   void write_journal();
+  void look();
+  void find_name();
+  void write_twins();
+  void pop_from_any();
+  void send_short_pipeline();
+  void change_reach();
 
   ExchangeBooks& books_;
   bool must_be_available_;

@@ -92,8 +92,7 @@ bool leaves_outcome_open(const std::string& error) {
 Judgement judge_reply(SimCommand& command, const ReplyValue& reply) {
   const bool about_the_value = command.shape == ReplyShape::kIncr && reply.text == kNotANumber;
   if (reply.is_error() && !about_the_value) {
-    // Exempt by docs/errors.md: "over several shards may have been executed on some of them"
-    const bool open = leaves_outcome_open(reply.text) || command.operations.size() > 1;
+    const bool open = leaves_outcome_open(reply.text);
     for (Operation& op : command.operations) op.outcome = open ? Outcome::kUnknown : Outcome::kNot;
     const bool echo = command.shape == ReplyShape::kEcho;
     return {echo ? Judgement::Kind::kNonsense : Judgement::Kind::kError, reply.text};

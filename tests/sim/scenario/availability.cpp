@@ -101,11 +101,28 @@ class Checker {
     return false;
   }
 
+  // Exempt by docs/databases.md: "keys that it has locked on **other** shards get"
+  // A command on several keys locks them until all its shards have answered.
+  void add_lock_holders(const RequestRecord& request, std::set<std::string>& names) const {
+    const bool met_stuck_lock = request.error.contains("has locked the slot");
+    for (const RequestRecord& other : run_.requests) {
+      const bool is_recent = other.sent <= request.returned &&
+                             (met_stuck_lock || other.returned + rules_.deadline >= request.sent);
+      if (!is_recent) continue;
+      if (other.all_shards && met_stuck_lock) names.insert(rules_.servers.begin(), rules_.servers.end());
+      if (other.keys.size() < 2 || std::ranges::find_first_of(other.keys, request.keys) == other.keys.end())
+        continue;
+      for (const std::string& key : other.keys)
+        names.merge(ownership_.believed_owners(key, other.sent - rules_.deadline, other.returned));
+    }
+  }
+
   std::set<std::string> needs(const RequestRecord& request) const {
     std::set<std::string> names = {request.client, request.front};
     if (request.all_shards) names.insert(rules_.servers.begin(), rules_.servers.end());
     for (const std::string& key : request.keys)
       names.merge(ownership_.believed_owners(key, request.sent - rules_.deadline, request.returned));
+    add_lock_holders(request, names);
     return names;
   }
 

@@ -59,6 +59,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.is_untagged}, oracle_,
             first_complaint_to(world)) {
   books_.complain = first_complaint_to(world);
+  books_.has_old_servers = plan.first_level < kOwnLevel;
   // Half of the crowds of make_across_plan: a failover then leaves many LOCKs waiting for one slot.
   books_.is_one_line = plan.has_only_failovers && plan.seed % 64 == 30;
   if (plan.replicas == 0) load_.stamp_percent = 0;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "common/base/limits.h"
 #include "tests/sim/scenario/drill_stage.h"
 
 namespace ringhold::sim {
@@ -23,7 +24,8 @@ void leave_behind_late_reply(SimWorld& world, const SimCluster& cluster, DrillSt
   for (const SimServer& server : cluster.servers()) {
     if (server.shard == late->shard) world.fabric().stall(*server.process, *stage.proxy().process);
   }
-  stage.send(worker, {"INCR", errand});
+  // The pop of a short pipeline would wait for this reply.
+  for (std::uint32_t i = 0; i < limits::kOrderedPipelineDefault; ++i) stage.send(worker, {"INCR", errand});
   stage.send(worker, {"BLPOP", queue, "0"});
   stage.run_for_ms(stage.rng().between(0, 30));
   if (stage.ask(producer, {"RPUSH", queue, "job"}) != ":1\r\n")

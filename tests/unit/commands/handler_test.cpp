@@ -40,7 +40,7 @@ std::string run(Store& store, const std::vector<std::string>& words, RespVersion
 
 bool is_store_command(const CommandRow& row) {
   return row.rewrite.empty() && row.group != CommandGroup::kPubsub && row.id != CommandId::kSetParameters &&
-         !is_atomic(row) && row.id != CommandId::kOffer &&
+         row.id != CommandId::kSetClusterHost && !is_atomic(row) && row.id != CommandId::kOffer &&
          (row.routing == Routing::kKeys || row.routing == Routing::kSplit ||
           row.routing == Routing::kScatter);
 }

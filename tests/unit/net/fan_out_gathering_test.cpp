@@ -1,8 +1,7 @@
-#include "common/net/fan_out_gathering.h"
-
 #include <doctest/doctest.h>
 
 #include "common/base/limits.h"
+#include "common/net/fan_out_gathering.h"
 #include "common/reactor/clock.h"
 
 namespace ringhold {

@@ -298,8 +298,10 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   pong.transfers.left_out_users = LeftOutUsers::kUsers;
   pong.usage = ServerUsage{1, 2, 3, 4, {"queue", 5}};
   pong.members = {{{}, "db-1:9443", true}};
+  pong.usage->locking_script = "take_job";
   REQUIRE(read_message(extended(PongMessage(pong), PeerMessage::kPong), pong));
   CHECK(pong.site == site);
+  CHECK(pong.usage->locking_script == "take_job");
   CHECK(pong.keys == 5);
   CHECK(pong.transfers == TransferFigures{9, false, {}, LeftOutUsers::kUsers});
   TransferMessage transfer;

@@ -71,6 +71,34 @@ TEST_CASE("locks: time stands still in a locked slot") {
   CHECK(shard.store.size() == 0);
 }
 
+TEST_CASE("locks: a lock on a key leaves the other keys of its slot alone") {
+  LockedShard shard;
+  const Slot slot = slot_of("key");
+  std::string neighbour;
+  for (int i = 0; neighbour.empty() || slot_of(neighbour) != slot; ++i) neighbour = std::to_string(i);
+  const auto lock = [&](std::uint8_t attempt, LockNames keys) {
+    return shard
+        .step("L", LockStep{.claim = {.attempt = {{attempt}}, .slots = {slot}, .keys = std::move(keys)}},
+              1500)
+        .verdict;
+  };
+  for (const std::string_view key : {std::string_view("key"), std::string_view(neighbour)})
+    shard.run({"set", key, "1", "pxat", "2000"}, 1000);
+  REQUIRE(lock(1, {LockName::of("key", slot)}) == StepVerdict::kDone);
+  CHECK(lock(2, {LockName::of("{key}tagged", slot)}) == StepVerdict::kTaken);
+  CHECK(lock(3, {}) == StepVerdict::kTaken);
+  CHECK(shard.run({"incr", neighbour}, 3000) == ":1\r\n");
+  CHECK(lock(4, {LockName::of(neighbour, slot)}) == StepVerdict::kDone);
+}
+
+TEST_CASE("locks: the names of keys are part of the log's format") {
+  const LockName name = LockName::of("{user:7}:name", slot_of("user:7"));
+  const LockStep step{.claim = {.slots = {name.slot}, .keys = {name}, .admits_reads = true}};
+  std::string hex;
+  for (const char byte : encode_step(step)) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  CHECK(hex == std::string(64, '0') + "808001000001dc150101dc15b5e69ef50000");
+}
+
 TEST_CASE("locks: late copies of LOCK and UNLOCK execute no part twice") {
   LockedShard shard;
   const StepAnswer grant = shard.lock(1, 1000);
@@ -109,7 +137,7 @@ TEST_CASE("locks: a savepoint takes back locks, and their hold on time") {
   shard.increment(1, grant.token, 2000);
   shard.lock(2, 2000);
   shard.state.locks().roll_back();
-  CHECK(shard.state.locks().locked_since(slot_of("key")) == 1000);
+  CHECK(shard.state.locks().locked_since(LockName::of("key", slot_of("key"))) == 1000);
   CHECK(shard.state.locks().reply_of(grant.token) == nullptr);
 }
 

@@ -1,10 +1,10 @@
-#include "common/resp/flat_reader.h"
-
 #include <doctest/doctest.h>
 
 #include <cstddef>
 #include <string_view>
 #include <vector>
+
+#include "common/resp/flat_reader.h"
 
 namespace ringhold {
 namespace {

@@ -67,8 +67,7 @@ const char* check_outcome(const WalkedPair& pair, const Delivery& after, NextSte
   if (!may_have_run || !at.row.is_write()) return nullptr;
   if (has_ended) return step == kFailUnknown ? nullptr : "a write that may have run is not called unexecuted";
   if (!after.may_have_run) return "doubt is not forgotten";
-  const bool is_restamped =
-      step == kRetryWithNewStamp || step == kStartOver || (step == kSplit && at.stamp == StampOwner::kRouter);
+  const bool is_restamped = step == kRetryWithNewStamp || step == kStartOver;
   return is_restamped ? "a write that may have run keeps its stamp" : nullptr;
 }
 

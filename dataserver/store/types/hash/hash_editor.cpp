@@ -12,7 +12,8 @@ UnixMs HashEditor::deadline(std::string_view field) const {
 }
 
 std::size_t HashEditor::count_due() const {
-  return FieldDeadlines(*place_.entry).count_due(store_.fields_due_by(key_.slot, now_));
+  return FieldDeadlines(*place_.entry)
+      .count_due(store_.fields_due_by({place_.entry->key(), key_.slot, key_.order}, now_));
 }
 
 void HashEditor::persist(std::string_view field) {

@@ -180,8 +180,8 @@ TEST_CASE("expiry: no deadline is overlooked while a large slot changes in the m
     set(random.one_in(5) ? other : store, key, now + 1 + static_cast<UnixMs>(random.below(1500)));
     if (random.one_in(1500)) store.take_slot(slot, other);
     if (random.one_in(3000)) store.drop_slot(slot);
-    if (random.one_in(100)) store.stop_time(slot, now);
-    store.resume_time(slot);
+    if (random.one_in(100)) store.stop_time(LockName::whole(slot), now);
+    store.resume_time(LockName::whole(slot));
     const bool is_done = !store.expire_slice(now, random.below(20)).more;
     if (!random.one_in(10)) continue;
     bool has_due = false;

@@ -1,82 +1,14 @@
 // A write over several slots that has to be sent again when its slots have parted.
 #include <doctest/doctest.h>
 
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/base/slot.h"
 #include "tests/sim/cases/cluster_fixture.h"
-#include "tests/sim/cases/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {
-
-// An MSET of x and y was sent to shard a, whose connection then broke; y is shard b's now, which is down.
-struct PartedWrite {
-  PartedWrite() : w(seconds(2), /*shard_is_up=*/false) {
-    w.leadership = {5, w.address.text(), {}};
-    w.start_shard();
-    w.pass(seconds(1));
-    client = w.new_client();
-    w.submit(*client, {"MSET", "x", "1", "y", "2"}, 1);
-    w.pass(milliseconds(5));
-    REQUIRE(w.shard().commands.size() == 1);
-    first = w.shard().commands.front();
-    w.on_router([&] {
-      auto parted = std::make_shared<Topology>(*before);
-      parted->version.epoch.value = 2;
-      parted->shards.push_back({std::string("b"), {}, 1, {Address{"10.0.1.1", 9502}}});
-      parted->slots[slot_of("y").value] = 1;
-      w.topology.offer(TopologyPtr(parted));
-      w.router->on_topology_changed();
-    });
-    w.on_shard([](ScriptedPeer& shard) { shard.stream->abort(); });
-    w.pass(milliseconds(300));
-  }
-  void answer(std::size_t command, std::string_view reply) {
-    w.on_shard([&](ScriptedPeer& shard) { shard.answer(shard.commands.at(command).request, reply); });
-    w.pass(milliseconds(5));
-  }
-
-  RouterWorld w;
-  TopologyPtr before = w.topology.current();  // connections refer to it
-  std::unique_ptr<ClientPipeline> client;
-  ScriptedPeer::Command first;
-};
-
-TEST_CASE("outcome check: a write whose slots have parted is not split before its outcome is known") {
-  PartedWrite p;
-  const auto& commands = p.w.shard().commands;
-  // One command, without effect, under the write's own stamp.
-  REQUIRE(commands.size() == 1);
-  CHECK(commands[0].last_argument == "-1");
-  CHECK(commands[0].session == p.first.session);
-  CHECK(commands[0].sequence == p.first.sequence);
-  // What its client sends meanwhile does not overtake it.
-  p.w.submit(*p.client, {"GET", "x"}, 2);
-  p.w.pass(milliseconds(50));
-  REQUIRE(commands.size() == 1);
-  SUBCASE("it was executed") {
-    p.answer(0, "+OK\r\n");
-    CHECK(p.w.replies.text[1] == "+OK\r\n");
-    REQUIRE(commands.size() == 2);
-    CHECK(commands[1].last_argument == "x");
-  }
-  SUBCASE("it was not, and never will be") {
-    p.answer(0, "-ERR value is out of range, must be positive\r\n");
-    CHECK_FALSE(p.w.replies.text.contains(1));
-    REQUIRE(commands.size() == 3);
-    CHECK(commands[1].last_argument == "1");
-    CHECK(commands[2].last_argument == "x");
-    CHECK(commands[1].session == p.first.session);
-    CHECK(commands[1].sequence > p.first.sequence);
-  }
-  SUBCASE("nobody says") {
-    p.w.pass(seconds(3));
-    CHECK(p.w.replies.text[1].starts_with("-UNCERTAIN "));
-  }
-}
 
 // Two proxies, and commands on keys that are all of shard s0.
 struct Undone : ClusterWorld {
