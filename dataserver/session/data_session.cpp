@@ -69,7 +69,11 @@ void DataSession::prepare(std::span<const Args> requests) {
 
 bool DataSession::sees_one_redis() const {
   const TopologyPtr& topology = placement_.topology().current();
-  if (topology == nullptr || topology->shards.size() < 2 || client().knows_cluster) return false;
+  if (topology == nullptr || client().knows_cluster) return false;
+  // A server whose shard has been removed still forwards commands to the last one.
+  if (topology->shards.size() < 2 &&
+      (placement_.ownership().count() > 0 || forwarder_.own_shard() != nullptr))
+    return false;
   return has_foreign_keys_ || !shard_.cluster_hosts().has(client().address.host);
 }
 
