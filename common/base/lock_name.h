@@ -16,7 +16,7 @@ namespace ringhold {
 // transactions wait for each other.
 struct LockName {
   Slot slot;
-  std::uint32_t hash = 0;  // Of the tag. 0 stands for all keys of the slot.
+  std::uint32_t hash = 0;  // The hash of the tag. 0 stands for all keys of the slot.
 
   auto operator<=>(const LockName&) const = default;
   bool is_whole() const { return hash == 0; }

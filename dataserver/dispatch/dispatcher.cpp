@@ -207,12 +207,10 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
     }
     if (journal_ == nullptr || journal_->flushes() == flushes || broken("flush-answered-early"))
       return done(job->reply.view());
-    journal_->when_synced([this, job, done](const Result<void>& outcome) {
-      if (!outcome && journal_->has_files()) {
+    journal_->when_flushes_recorded([job, done](const std::string& error) {
+      if (!error.empty()) {
         job->reply.clear();
-        ReplyWriter(job->reply, RespVersion::k2)
-            .error(fmt::format("UNCERTAIN the keys were deleted, but a crash would bring them back: {}",
-                               outcome.error().message));
+        ReplyWriter(job->reply, RespVersion::k2).error(error);
       }
       done(job->reply.view());
     });

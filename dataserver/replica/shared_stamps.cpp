@@ -110,7 +110,7 @@ void run_on_new_slots(const CommandRow& row, CommandContext& context, const Stam
 }
 
 // Clears the selected database, except for the slots in `spared`.
-void flush_except(CommandContext& context, const SlotSet& spared, bool is_first) {
+void flush_except(CommandContext& context, const SlotSet& spared, bool has_new_units) {
   Store& store = context.store;
   const Database database = store.database();
   std::vector<Slot> slots;
@@ -125,7 +125,7 @@ void flush_except(CommandContext& context, const SlotSet& spared, bool is_first)
     }
   }
   // Tracking clients and the journal of a cache must also learn of a flush that finds no key.
-  if (slots.empty() && !is_first) return;
+  if (slots.empty() && (!has_new_units || store.level() < kLevelOfKeyLocks)) return;
   if (!spares_keys) {
     const std::string_view flushdb[] = {"flushdb"};
     run_instead(command_row(CommandId::kFlushdb), context, flushdb);
@@ -146,20 +146,19 @@ void flush_except(CommandContext& context, const SlotSet& spared, bool is_first)
   store.set_event_queue(queue);
 }
 
-void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed, bool has_new_units,
-                 bool is_first = false) {
+void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed, bool has_new_units) {
   Store& store = context.store;
   const Database own = store.database();
   FlushWitness* const witness = store.flush_witness();
   if (witness != nullptr && has_new_units)
     witness->before_flush(flushed_databases(store, row.id == CommandId::kFlushall));
   store.set_flush_witness(nullptr);
-  flush_except(context, flushed, is_first);
+  flush_except(context, flushed, has_new_units);
   if (row.id == CommandId::kFlushall) {
     store.tenants().databases_of_flushall(own).for_each([&](Database database) {
       if (database == own) return;
       store.select(database);
-      flush_except(context, flushed, is_first);
+      flush_except(context, flushed, has_new_units);
     });
     store.select(own);
   }
@@ -197,7 +196,7 @@ void flush_new_slots(const CommandRow& row, CommandContext& context, const Stamp
 void flush_all_but(const CommandRow& row, CommandContext& context, const SlotSet& spared, std::uint64_t id) {
   FlushWitness* const witness = context.store.flush_witness();
   if (witness != nullptr) witness->part = {id, &spared};
-  flush_again(row, context, spared, /*has_new_units=*/true, /*is_first=*/true);
+  flush_again(row, context, spared, /*has_new_units=*/true);
   if (witness != nullptr) witness->part = {};
 }
 

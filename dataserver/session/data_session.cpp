@@ -79,7 +79,7 @@ bool DataSession::sees_one_redis() const {
 
 bool DataSession::covers_cluster(const CommandRow& row) const {
   if (row.routing != Routing::kScatter || row.has(kAdminFlag) || !sees_one_redis()) return false;
-  return !is_about_all_keys(row) || (!client().database.is_whole() && !shard_.accepts_all_keys());
+  return !is_about_all_keys(row) || is_spread();
 }
 
 bool DataSession::must_wait(const CommandRow& row) {
@@ -194,8 +194,7 @@ bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
          (row.routing == Routing::kScatter && client().tenant != nullptr) || covers_cluster(row) ||
-         (orders_slots() && !client().database.is_whole() && !shard_.accepts_all_keys()) ||
-         is_push_after_forwarded(row) ||
+         (orders_slots() && is_spread()) || is_push_after_forwarded(row) ||
          ((row.routing == Routing::kSplit || row.has(kPush)) && placement_.ownership().count() < kSlotCount &&
           !client().database.is_whole() && !client().knows_cluster);
 }
@@ -247,8 +246,8 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
   // If this command has waited for a commit, each further command on several keys would wait for another one.
   // The forwarding pipeline avoids these waits.
-  const bool is_spread = !client().database.is_whole() && !shard_.accepts_all_keys();
-  const bool must_keep_order = ((has_short_pipeline_ && is_spread) || !cluster_.idle()) && orders_slots();
+
+  const bool must_keep_order = ((has_short_pipeline_ && is_spread()) || !cluster_.idle()) && orders_slots();
   const bool goes_by_pipeline =
       (std::exchange(has_held_command_, false) || is_push_after_forwarded(row) || must_keep_order) &&
       submitted_count_ == 0 && !client().knows_cluster && forwarder_.can_forward();
@@ -280,7 +279,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const KeyReach reach = may_reach_further ? reach_of(row, args, /*on_copies=*/false) : KeyReach::kNamedKeys;
   const bool may_need_all_keys =
       reach == KeyReach::kAllDatabases ||
-      (is_spread && (reach == KeyReach::kAllKeys || (runs_scripts(row) && sees_one_redis())));
+      (is_spread() && (reach == KeyReach::kAllKeys || (runs_scripts(row) && sees_one_redis())));
   if (has_shards && call.spans_slots && redirects && (!is_split || !is_owned)) {
     replies().error(kCrossSlot);
   } else if (may_need_all_keys ||

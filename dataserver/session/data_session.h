@@ -93,6 +93,8 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool is_push_after_forwarded(const CommandRow& row) const;
   // Returns true if the client takes this server for a single Redis, although the cluster has several shards.
   bool sees_one_redis() const;
+  // Returns true if other shards may have keys of the client's database, which is then database 0.
+  bool is_spread() const { return !client().database.is_whole() && !shard_.accepts_all_keys(); }
   // Returns true if the command is for all shards, and this client expects it to reach them all.
   bool covers_cluster(const CommandRow& row) const;
   // Returns true if the client's commands on different slots have to take effect in their order at present.

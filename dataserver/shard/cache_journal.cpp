@@ -151,6 +151,13 @@ void CacheJournal::record_function_flush() {
   });
 }
 
+void CacheJournal::when_flushes_recorded(std::function<void(const std::string& error)> done) {
+  when_synced([this, done = std::move(done)](const Result<void>& outcome) {
+    if (outcome || !has_files()) return done({});
+    done("UNCERTAIN the keys were deleted, but a crash would bring them back: " + outcome.error().message);
+  });
+}
+
 void CacheJournal::discard_flushes() {
   if (flush_count_ == 0 || journal_.bytes() == 0) return;
   append_record(journal_, JournalRecord::kDiscard, [this](WireWriter& out) { out.u64(process_id()); });

@@ -36,6 +36,9 @@ class CacheJournal final : private FlushWitness {
   // Returns true if a decided topology is being recorded. A backup taken now would not contain that topology.
   bool is_deciding() const { return is_deciding_; }
   void when_synced(Journal::Done done) { journal_.when_synced(std::move(done)); }
+  // Calls `done` when a crash can no longer undo the flushes so far. Its argument is empty then, and otherwise the
+  // error for the client of the flush.
+  void when_flushes_recorded(std::function<void(const std::string& error)> done);
   // Calls `done` in a later callback, when nothing is left to write or to remove.
   void finish(const std::function<void()>& done) {
     when_synced([this, done](const Result<void>& /*outcome*/) { journal_.when_removed(done); });

@@ -59,7 +59,7 @@ class AllKeysView {
   Store& copies_;
   // The keys whose state is that of `copies_`, whether or not they exist.
   std::set<std::string, std::less<>> known_keys_;
-  // Those of them that their shards have.
+  // The known keys that existed when they were fetched.
   std::set<std::string_view, std::less<>> copied_keys_;
   bool is_flushed_ = false;
 };

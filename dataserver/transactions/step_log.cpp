@@ -51,14 +51,12 @@ void StepLog::execute(StepKind kind, std::string_view body, StepAnswered answere
     return answer_later(std::move(answered), std::move(answer));
   // A flush is acknowledged only when a crash can no longer bring the keys back.
   shard_.locks().release_soon();
-  journal->when_synced(guard_.wrap([this, journal, answered = std::move(answered),
-                                    answer = std::move(answer)](const Result<void>& outcome) {
-    StepAnswer final_answer = answer;
-    if (!outcome && journal->has_files())
-      final_answer.text = encode_error(
-          "UNCERTAIN the keys were deleted, but a crash would bring them back: " + outcome.error().message);
-    answer_later(answered, std::move(final_answer));
-  }));
+  journal->when_flushes_recorded(guard_.wrap(
+      [this, answered = std::move(answered), answer = std::move(answer)](const std::string& error) {
+        StepAnswer final_answer = answer;
+        if (!error.empty()) final_answer.text = encode_error(error);
+        answer_later(answered, std::move(final_answer));
+      }));
 }
 
 void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {

@@ -40,7 +40,7 @@ class ChangeMarks final : private KeyObserver {
  private:
   // The changes of all keys whose hashes lead to one place in the table.
   struct Bucket {
-    std::uint32_t fingerprint = 0;  // Of the key that has changed last.
+    std::uint32_t fingerprint = 0;  // Identifies the key that has changed last.
     std::uint32_t changed_at = 0;
     std::uint32_t others_changed_at = 0;
   };
