@@ -209,13 +209,22 @@ std::unique_ptr<ReplySource> DurableShard::execute(const Call& call, ReplyWriter
   return run(call, reply, caller, log_time(), /*is_write=*/false, /*shared=*/nullptr);
 }
 
+// A read that names all its keys does not wait for the writes of scripts to other slots.
+bool DurableShard::follows_write_to_keys(const Call& call) const {
+  if (!follows_write(call.sender, call.slot)) return false;
+  if (call.slot || call.keys.empty() || call.row->keys.patterns) return true;
+  return std::ranges::any_of(call.keys, [&](std::uint32_t at) {
+    return follows_write(call.sender, store_.slot(call.args[at], call.database));
+  });
+}
+
 bool DurableShard::needs_log(const Call& call) {
   const CommandRow& row = *call.row;
   if (!leads() || is_local_to_server(row)) return false;
   // A read that is too new for the log's level is refused like a write. Otherwise the read would succeed only
   // when it happens not to need the log.
   if (!row.is_read_only() || is_in_chain(call.stamp->sharing) ||
-      needs_level_above(log_level(), row, call.args) || follows_write(call.sender, call.slot))
+      needs_level_above(log_level(), row, call.args) || follows_write_to_keys(call))
     return true;
   if (store_.lasting_keys() == store_.size()) return false;
   const UnixMs logged = replica_->log_time();

@@ -96,6 +96,7 @@ class DurableShard final : public LocalShard {
   }
 
  private:
+  bool follows_write_to_keys(const Call& call) const;
   class Owner;
 
   const raft::Core* core() const { return replica_ != nullptr ? replica_->core() : nullptr; }
