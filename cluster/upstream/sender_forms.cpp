@@ -216,7 +216,9 @@ bool Sender::wrap_if_on_all_keys(UpstreamRequest& request) {
         (!lists_keys && row.id != CommandId::kDbsize && row.id != CommandId::kFlushdb))
       return false;
   }
-  if (router_.has_old_shard() || (is_flush(row) && router_.has_dead_cache())) return false;
+  if (router_.has_old_shard() || (is_flush(row) && router_.has_dead_cache()) ||
+      broken("all-keys-shard-by-shard"))
+    return false;
   wrap(request);
   return true;
 }

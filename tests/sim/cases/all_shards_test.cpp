@@ -120,6 +120,33 @@ TEST_CASE("all shards: a flush without locks that is sent again clears each slot
   }
 }
 
+TEST_CASE("all shards: KEYS finds a key that is renamed between two shards' answers") {
+  MovingWorld w(1);
+  RespClient& client = w.connect();
+  RespClient& other = w.connect(w.second_proxy());
+  const std::string from = key_of(w, w.server(1).shard);
+  const std::string to = key_of(w, w.server(0).shard);
+  REQUIRE(w.ask_all(client, {{"SET", from, "v"}, {"KEYS", "*"}}) == "*1\r\n" + bulk_of(from));
+  w.sim.fabric().stall(w.proxy(0), *w.server(1).process);
+  client.replies.clear();
+  w.send(client, {"KEYS", "*"});
+  w.sim.run_for(milliseconds(20));
+  REQUIRE(w.ask(other, {"RENAME", from, to}) == "+OK\r\n");
+  w.sim.fabric().unstall_all();
+  REQUIRE(w.sim.run_until([&] { return !client.replies.empty(); }, seconds(3)));
+  CHECK(client.replies.front() == "*1\r\n" + bulk_of(to));
+}
+
+TEST_CASE("all shards: a server whose shard was removed counts the keys of the last shard") {
+  ClusterWorld w(2);
+  RespClient& direct = w.connect(w.server(1).address);
+  REQUIRE(w.ask(direct, {"SET", key_of(w, w.server(1).shard), "v"}) == "+OK\r\n");
+  w.unlist(1);
+  w.save();
+  REQUIRE(w.agrees_within(seconds(10)));
+  CHECK(w.ask(direct, {"DBSIZE"}) == ":1\r\n");
+}
+
 TEST_CASE("all shards: functions are loaded, called and deleted in order while slots move") {
   for (const std::uint32_t replicas : {0U, 1U}) {
     CAPTURE(replicas);

@@ -114,7 +114,7 @@ void Trader::go_on() {
 }
 
 void Trader::send(const std::vector<Command>& commands, const Then& then) {
-  ask(commands, [this, then, first = commands.front().front()](const Replies& replies) {
+  const auto check = [this, then, first = commands.front().front()](const Replies& replies) {
     const auto is_failure = [](const ReplyValue& one) {
       return one.is_error() && one.text != "ERR no such key";
     };
@@ -132,7 +132,9 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
     if ((must_be_available_ && !met_two_failovers) || !is_passing)
       books_.complain(fmt::format("{} got {}", first, failure->text));
     give_up();
-  });
+  };
+  // Reads that leave at different times carry different marks.
+  commands.front().front() == "MGET" ? ask_in_parts(commands, check) : ask(commands, check);
 }
 
 void Trader::transfer() {
@@ -296,7 +298,7 @@ void Trader::find_name() {
   send({read}, [this, name = read.front()](const Replies& replies) {
     const std::int64_t count = replies[0].integer + std::ssize(replies[0].elements);
     if (count != 1) books_.complain(fmt::format("{} has found a renamed key {} times", name, count));
-    rest();
+    rng().one_in(6) ? rest() : find_name();
   });
 }
 

@@ -106,9 +106,10 @@ class Checker {
   void add_lock_holders(const RequestRecord& request, std::set<std::string>& names) const {
     const bool met_stuck_lock = request.error.contains("has locked the slot");
     for (const RequestRecord& other : run_.requests) {
-      const bool is_recent = other.sent <= request.returned &&
-                             (met_stuck_lock || other.returned + rules_.deadline >= request.sent);
-      if (!is_recent) continue;
+      // A command that has succeeded leaves no lock behind for long.
+      const bool may_hold_locks =
+          other.returned >= request.sent - rules_.deadline || (met_stuck_lock && !other.error.empty());
+      if (other.sent > request.returned || !may_hold_locks) continue;
       if (other.all_shards && met_stuck_lock) names.insert(rules_.servers.begin(), rules_.servers.end());
       if (other.keys.size() < 2 || std::ranges::find_first_of(other.keys, request.keys) == other.keys.end())
         continue;
