@@ -116,7 +116,11 @@ def on_random_keys(bench, replay, count, pipeline_of, is_skewed=False):
     def key():
         return f"any:{int(1_000_000 ** rng.random()) if is_skewed else rng.randrange(1_000_000)}"
 
-    return timed(replay, (pipeline_of([key() for _ in range(count)]) for _ in range(100 if bench.quick else 5_000)), bench.connections)
+    drawn = [[key() for _ in range(count)] for _ in range(100 if bench.quick else 20_000 // count * 10)]
+    with client_of(replay.system) as client:
+        for first in range(0, len(drawn), 50):
+            client.mset({name: 1 for keys in drawn[first : first + 50] for name in keys})
+    return timed(replay, map(pipeline_of, drawn), bench.connections)
 
 
 def pipelined(_bench, replay):
