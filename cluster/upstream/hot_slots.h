@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -16,7 +17,8 @@ namespace ringhold {
 class HotSlots {
  public:
   // Records the slots of a transaction across shards, and chooses the key whose shard should coordinate the
-  // transaction. The candidates are the keys in slots that many clients use. The candidate whose shard comes
+  // transaction. The candidates are the keys in slots that many clients use, or all
+  // keys of a wide transaction while such transactions share keys. The candidate whose shard comes
   // first in the topology wins. Returns nullopt if there is no candidate. The caller then uses the command's
   // first key. But a cache does not coordinate a transaction that has a durable shard.
   std::optional<std::string_view> choose_home_key(const KnownCommand& command, std::uint64_t client,
@@ -33,6 +35,19 @@ class HotSlots {
   // Records a use of the slot, and returns whether many clients are using it.
   bool record_use(Slot slot, std::uint32_t client, MonoTime now);
 
+  // The last key that a wide transaction has named in a slot. A transaction is wide if it has more than
+  // limits::kHotSlotKeysMax keys.
+  struct WideUse {
+    MonoTime at{};
+    std::uint32_t client = 0;
+    std::uint32_t key_hash = 0;
+  };
+  // Records the keys of a wide transaction, and returns whether such transactions have recently shared a key.
+  bool record_wide_use(const KnownCommand& command, std::span<const std::uint32_t> keys, std::uint32_t client,
+                       MonoTime now);
+
+  std::vector<WideUse> wide_uses_;  // Indexed by slot. Empty until the first wide transaction.
+  MonoTime wide_keys_shared_until_{};
   std::vector<SlotUse> uses_;  // Indexed by slot. Empty until the first transaction.
 };
 

@@ -29,5 +29,28 @@ TEST_CASE("hot slots: transactions of many clients get one home, until they stop
   CHECK(home_of(102) == "own");
 }
 
+TEST_CASE("hot slots: wide transactions get one home only while they share keys") {
+  Topology topology;
+  topology.shards.resize(2);
+  topology.slots[slot_of("later").value] = 1;
+  HotSlots hot;
+  MonoTime now{std::chrono::hours(1)};
+  const auto has_common_home = [&](std::uint64_t client, std::string_view first_key) {
+    std::vector<std::string> words = {"del", std::string(first_key)};
+    for (std::size_t i = 0; i < limits::kHotSlotKeysMax; ++i)
+      words.push_back(std::to_string(1000 * client + i));
+    const std::vector<std::string_view> args(words.begin(), words.end());
+    const auto home = hot.choose_home_key({find_command_row(args), args}, client, topology, now);
+    return home && topology.owner_index(slot_of(*home)) == 0;
+  };
+  CHECK_FALSE(has_common_home(1, "later"));
+  CHECK_FALSE(has_common_home(1, "later"));
+  CHECK_FALSE(has_common_home(2, "apart"));
+  CHECK(has_common_home(3, "later"));
+  CHECK(has_common_home(4, "alone"));
+  now += limits::kHotSlotTime;
+  CHECK_FALSE(has_common_home(5, "new"));
+}
+
 }  // namespace
 }  // namespace ringhold
