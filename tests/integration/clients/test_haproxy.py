@@ -1,4 +1,4 @@
-"""The HAProxy file of docs/machines.md sends clients to the proxies that are ready."""
+"""The HAProxy file of docs/production.md sends clients to the proxies that are ready."""
 
 import contextlib
 import csv
@@ -16,11 +16,11 @@ from harness.wait import eventually
 
 def documented_file(port, proxy, check_port, check):
     """With one server, on loopback."""
-    page = (workspace.ROOT / "docs" / "machines.md").read_text()
+    page = (workspace.ROOT / "docs" / "production.md").read_text()
     text = re.search(r"```\n(listen ringhold\n.*?)  server b ", page, re.DOTALL).group(1)
     changes = {
         "bind :9443": f"bind 127.0.0.1:{port}",
-        "proxy-1:9443": f"127.0.0.1:{proxy.port} inter 200ms",
+        "10.0.0.1:9443": f"127.0.0.1:{proxy.port} inter 200ms",
         "port 9441": f"port {check_port}",
         "ca.crt": str(proxy.certs.ca),
         "option httpchk": f"option httpchk {check}",

@@ -52,6 +52,8 @@ class Reader:
         """The lines that stay on the screen."""
         if command.startswith("export "):
             self.exports += command + "; "
+        elif command.startswith("alias "):
+            self.exports += f"shopt -s expand_aliases; {command}\n"
         command = self.with_own_ports(command.replace("cluster/up", f"cluster/up --port {PROXY_PORT}"))
         screen, terminal = pty.openpty()
         termios.tcsetwinsize(terminal, (50, 130))

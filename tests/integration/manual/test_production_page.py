@@ -25,6 +25,7 @@ class FirstMachine:
         (self.mounts / "safe").mkdir()
         (self.folder / "certs").mkdir()
         self.certs = certificates.make_certs(self.folder / "certs")
+        self.aliases = ""
         self.env = {"PATH": f"{workspace.BIN}:{os.environ['PATH']}", "XDG_CONFIG_HOME": "/nonexistent", "no_proxy": "*"}
 
     def script(self, block, cluster):
@@ -33,10 +34,12 @@ class FirstMachine:
             "/mnt": self.mounts,
             "ringhold-make-certs": f"{workspace.ROOT}/certs/make-certs --dir certs",
             "127.0.0.1:9443": f"127.0.0.1:{cluster.proxy.port}",
-            "db-2": cluster.address("a2"),
+            "/usr/bin/ringhold": workspace.CLIENT,
+            "10.0.0.2": cluster.address("a2"),
         }
         block = re.sub("|".join(map(re.escape, own)), lambda found: str(own[found[0]]), block)
-        return f"set -e; cd {self.folder}; export RINGHOLD_ADDR=127.0.0.1:{cluster.proxy.port}\n{block}"
+        self.aliases += "".join(re.findall(r"^alias .*\n", block, re.MULTILINE))
+        return f"set -e; shopt -s expand_aliases; cd {self.folder}; export RINGHOLD_ADDR=127.0.0.1:{cluster.proxy.port}\n{self.aliases}{block}"
 
     def must_run(self, script):
         done = run(["bash", "-c", script], 60, env=self.env)
@@ -46,7 +49,8 @@ class FirstMachine:
 
 @case(timeout=90)
 def the_steps_work_in_order():
-    blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "production.md").read_text(), re.DOTALL)
+    installation, *blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "production.md").read_text(), re.DOTALL)
+    assert "ringhold-setup" in installation, "test_debian_packages.py runs that command"
     machine = FirstMachine()
     with ReplicatedCluster(flags=("--max-memory", "100mb"), certs=machine.certs) as cluster, contextlib.ExitStack() as running:
         assert cluster.proxy.redis().set("shop:first", "kept")
@@ -54,7 +58,7 @@ def the_steps_work_in_order():
         for block in blocks:
             script = machine.script(block, cluster)
             if "--follow" in block:
-                command = ["-c", script.replace("\nringhold", "\nexec ringhold")]
+                command = ["-c", "alias exec='exec '\n" + script.replace("\nringhold", "\nexec ringhold")]
                 backup = Server("backup", "/bin/bash", command, workspace.new_folder("backup"), machine.env).start(wait=False)
                 running.callback(backup.stop)
                 backup.wait_log("following", timeout=30)
@@ -76,6 +80,18 @@ def the_steps_work_in_order():
         for node in (cluster.proxy, *cluster.servers.values()):
             assert "ringhold_build_info" in node.ringhold("METRICS", who="monitor").stdout
             assert node.ringhold(*health_check).returncode == 0
+
+
+@case(timeout=60)
+def the_user_of_step_five_can_run_the_worker_of_rq():
+    """With the commands that the worker sends when it starts and waits."""
+    with ReplicatedCluster(1, 2) as cluster:
+        for words in re.findall(r"ACL SETUSER (?:shop|default) .*", (DOCS / "production.md").read_text()):
+            assert cluster.proxy.ringhold(*shlex.split(words), who="admin").stdout == "OK\n"
+        commands = ("CLIENT SETNAME worker", "CLIENT LIST", "INFO server", "HSET rq:worker:1 state idle", "BLPOP rq:queue:mail 0.01", "SUBSCRIBE rq:pubsub")
+        with logged_in(cluster.proxy, "shop") as shop:
+            assert says(shop.command("FLUSHALL"), "NOPERM")
+            assert not [command for command in commands if says(shop.command(*command.split()), "NOPERM")]
 
 
 QUEUE = """

@@ -62,7 +62,7 @@ def fill_the_memory(reader):
 
 
 def run_an_endless_script(reader):
-    reader.type("(setsid timeout 60 ringhold EVAL 'while true do end' 1 greeting </dev/null >/dev/null 2>&1 &)")
+    reader.type(f"(setsid timeout 60 {ADMIN} EVAL 'while true do end' 1 greeting </dev/null >/dev/null 2>&1 &)")
 
 
 def let_the_certificate_expire(reader):
@@ -79,7 +79,7 @@ def let_the_certificate_expire(reader):
 
 
 FAULTS = {
-    "Start here": lambda reader: None,
+    "Start here": lambda reader: reader.type(f"{ADMIN} ACL SETUSER default off"),  # as production.md says
     "A shard is down": lose_the_majority,
     "The memory is full": fill_the_memory,
     "The disk is full": lambda reader: None,

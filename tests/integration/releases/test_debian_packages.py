@@ -290,18 +290,26 @@ def backups_are_checked_without_a_server():
 
 @case()
 def mistakes_in_the_command_for_three_machines():
-    for words, says in ((["a:9444"], "leave out the port"), (["a", "A"], "twice"), ([], "name the machines"), (["--shard=a/b"], "letters")):
+    mistakes = [(["a:9444"], "leave out the port"), (["a", "A"], "twice"), ([], "name the machines"), (["--shard=a/b"], "letters")]
+    mistakes += [(["--balancer", "lb:9443", "a"], "leave out the port"), (["--balancer", "lb", "--shard", "b"], "does not go with")]
+    for words, says in mistakes:
         result = run([ROOT / "packaging" / "setup", *words])
         assert result.returncode == 2 and says in result.stderr, result
 
 
-@case(timeout=180)
-def setup_keeps_keys_private():
-    """On the first machine and on one that joins, whatever root's umask is. No service is started."""
+def root_without_services():
+    """A system with the files of the packages, in which systemctl does nothing."""
     root = essential_root("openssl")
     for package in ("ringhold-server", "ringhold-tools"):
         must("dpkg-deb", "--extract", made()[package], root)
     (root / "usr" / "bin" / "systemctl").symlink_to("true")
+    return root
+
+
+@case(timeout=180)
+def setup_keeps_keys_private():
+    """On the first machine and on one that joins, whatever root's umask is."""
+    root = root_without_services()
     script = """useradd --system --user-group ringhold; groupadd --system ringhold-client; cp -a /etc/ringhold /unused
         umask 0; export OPENSSL_CONF=/dev/null
         ringhold-setup --self one one two; ringhold-setup --bundle >/bundle.tar
@@ -317,6 +325,39 @@ def setup_keeps_keys_private():
         **dict.fromkeys(("first/certs/server.key", "second/certs/server.key"), "600 ringhold:ringhold"),
         **dict.fromkeys(("first/certs/client.key", "first/certs/client.p12", "second/certs/client.key"), "640 root:ringhold-client"),
     }, modes
+
+
+# `on N WORDS` runs a command as the machine 10.0.0.N, whose /etc/ringhold is kept in /machineN. A bundle stands in for ssh.
+MACHINES = """useradd --system --user-group ringhold; groupadd --system ringhold-client; export OPENSSL_CONF=/dev/null
+    for n in 1 2 3 4; do cp -a /etc/ringhold /machine$n; done; rm -r /etc/ringhold
+    on() { mv /machine$1 /etc/ringhold; "${@:2}" || exit; mv /etc/ringhold /machine$1; }
+    first() { on 1 "$@" --self 10.0.0.1; on 1 ringhold-setup --bundle >/bundle.tar; }
+    other() { on "$@" --self 10.0.0.$1 --from /bundle.tar; }
+"""
+
+
+def setup_command(page):
+    return re.search(r"^ringhold-setup .*", (ROOT / "docs" / page).read_text(), re.MULTILINE)[0]
+
+
+@case(timeout=180)
+def setup_prepares_a_load_balancer_and_a_new_machine():
+    """With the commands of production.md and replace-a-server.md. The second machine had joined before there was a load balancer."""
+    root, three, replaced = root_without_services(), setup_command("production.md"), setup_command("replace-a-server.md")
+    balancer = re.search(r"--balancer (\S+)", three)[1]
+    before = three.replace(f"--balancer {balancer}", "")
+    steps = [f"first {before}", f"other 2 {before}", f"first {three}", f"other 2 {three}", f"other 3 {three}"]
+    steps += ["sed -i s/10.0.0.3:/10.0.0.4:/ /machine1/servers.json", f"first {replaced}", f"other 4 {replaced}", f"other 2 {before}"]
+    result = run_inside(root, MACHINES + "\n".join(steps), 120)
+    assert result.returncode == 0, result
+    for number in range(1, 5):
+        folder = root / f"machine{number}"
+        names = run(["openssl", "x509", "-in", folder / "certs" / "server.crt", "-noout", "-ext", "subjectAltName"]).stdout
+        assert f"DNS:{balancer}" in names and f"Address:10.0.0.{number}" in names, names
+        settings = (folder / "proxy.toml").read_text().splitlines()
+        for line in (f'advertise = "{balancer}:9443"', 'health-addr = "0.0.0.0:9441"', 'stop-delay = "10s"'):
+            assert settings.count(line) == 1, settings
+        assert f'advertise = "10.0.0.{number}:9444"' in (folder / "dataserver-a.toml").read_text()
 
 
 # --- Installed by apt, and run by systemd ---
