@@ -45,15 +45,27 @@ copy_other_licences() {
 
 # copy_from_checkout TREE: by name, since certs/ and containers/ may hold keys and settings.
 copy_from_checkout() {
-  (cd "$root" && cp -r --parents --target-directory="$1" LICENSE {README,CHANGELOG,SECURITY,ARCHITECTURE,CONTRIBUTING}.md docs \
+  (cd "$root" && cp -r --parents --target-directory="$1" LICENSE {CHANGELOG,SECURITY}.md docs \
     cluster/{up,down,add,start,kill,servers.json,servers.schema.json} scripts/*.sh certs/make-certs \
     docker-compose.yml containers/{prepare,make-secrets,servers.example.json})
   cp "$root"/packaging/tarball/{Dockerfile,.dockerignore} "$1/"
+  cp "$root/packaging/tarball/README.in" "$1/README.md"
   # The programs need the glibc that they were built with, or a newer one.
   local base
   base=$(source /etc/os-release && echo "$ID:$VERSION_CODENAME")
   if [[ $base == debian:* ]]; then base+=-slim; fi
   sed -i "s/^ARG BASE=.*/ARG BASE=$base/" "$1/Dockerfile"
+}
+
+# unlink_sources TREE: a link to a file that only a checkout has becomes text that names the file.
+unlink_sources() {
+  local page target path
+  for page in "$1"/*.md "$1"/docs/*.md; do
+    while read -r target; do
+      path=$(realpath --canonicalize-missing --no-symlinks --relative-to="$1" "${page%/*}/$target")
+      [[ -e $1/$path ]] || sed -Ezi "s|\[([^][]*)\]\(${target//./\\.}(#[^)]*)?\)|\1 (\`$path\` in the source)|g" "$page"
+    done < <(grep -oP '\]\(\K[\w./-]+(?=[#)])' "$page" | sort -u)
+  done
 }
 
 # assemble_tarball BUILD TREE
@@ -62,6 +74,7 @@ assemble_tarball() {
   copy_libraries "$2"
   copy_other_licences "$2"
   copy_from_checkout "$2"
+  unlink_sources "$2"
   # For the image alone. This machine's own bundle may also have private CAs.
   (LC_ALL=C && awk 1 /usr/share/ca-certificates/mozilla/*.crt) >"$2/containers/public-cas.pem"
   chmod -R u=rwX,go=rX "$2"

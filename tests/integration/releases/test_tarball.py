@@ -43,6 +43,15 @@ def holds_no_secret_and_every_licence():
 
 
 @case(timeout=180)
+def its_pages_name_only_what_it_has():
+    top = tarball.unpacked()
+    links = [(page, link) for page in (*top.glob("*.md"), *top.glob("docs/*.md")) for link in re.findall(r"\]\(([\w./-]+)[#)]", page.read_text())]
+    assert links and not [(page.name, link) for page, link in links if not (page.parent / link).exists()]
+    scripts = re.findall(r"\b(?:bin|cluster|scripts|tests)/[\w-]+", (top / "README.md").read_text())
+    assert scripts and not [script for script in scripts if not (top / script).exists()]
+
+
+@case(timeout=180)
 def programs_load_its_libraries_before_those_of_the_system():
     top = tarball.unpacked()
     loaded = re.findall(r"(\S+)\.so\S* => (.*)", run(["ldd", *top.glob("bin/*"), *top.glob("libexec/*")]).stdout)
