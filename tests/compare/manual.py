@@ -125,20 +125,12 @@ CHOICE_TABLES = {
 }
 CHOICES = Run("--choices", CHOICE_TABLES, "docs/images/choices.svg")
 
-# The README's table of the choices: what Ringhold runs as, its rival, and the lines of the tables above.
+# The README's table of the choices: the row, its label, what Ringhold runs as, and its rival. At most five, and one that Ringhold loses.
 CHOICE_HEADLINES = (
-    ("one process, `--single`", "one Redis", {"choice.single.get.d1": "GET", "choice.single.set.d1": "SET", "choice.single.set.d16": "SET, pipelines of 16"}),
-    ("three shards and a proxy", "three Redis behind twemproxy and haproxy", {"choice.caches.get.d1": "GET, caches", "choice.shards.set.d1": "SET"}),
-    (
-        "the same with three replicas each",
-        "Redis Cluster of nine servers",
-        {
-            "choice.replicated.get.d1": "GET",
-            "choice.replicated.set.d1": "SET; only Ringhold waits for a replica",
-            "choice.replicated.set.d16": "the same in pipelines of 16",
-            "choice.replicated.waitaof": "SET; Redis waits too, with `WAITAOF`",
-        },
-    ),
+    ("choice.single.set.d1", "SET", "one process", "one Redis"),
+    ("choice.caches.get.d1", "GET", "three caches and a proxy", "three Redis behind twemproxy and haproxy"),
+    ("choice.replicated.waitaof", "SET; both sides wait for a replica", "three shards of three replicas", "Redis Cluster with `WAITAOF`"),
+    ("choice.replicated.set.d1", "SET; only Ringhold waits for a replica", "three shards of three replicas", "Redis Cluster"),
 )
 
 

@@ -83,24 +83,21 @@ def speeds(table, rows):
 
 
 def choices(rows, settings):
-    lines = {line.row: (line, table.peers[0]) for table in manual.CHOICES.tables.values() for line in table.lines}
-    head = ["Ringhold", "rival", f"{settings['connections']} clients, TLS", "requests/s, Ringhold / rival", "CPU time ÷ the rival's (range)"]
+    rivals = {line.row: table.peers[0] for table in manual.CHOICES.tables.values() for line in table.lines}
+    head = [f"{settings['connections']} clients, TLS", "Ringhold as", "requests/s", "rival", "requests/s"]
     body = []
-    for ours, rival, labels in manual.CHOICE_HEADLINES:
-        for number, (row, label) in enumerate(labels.items()):
-            line, peer = lines[row]
-            names = ["", ""] if number else [ours, rival]
-            body.append([*names, label, round_rates([rows[row][name]["metrics"] for name in (OURS, peer)]), ratio(rows, line, peer)])
+    for row, label, ours, rival in manual.CHOICE_HEADLINES:
+        body.append([label, ours, round_rate(rows[row][OURS]["metrics"]), rival, round_rate(rows[row][rivals[row]]["metrics"])])
     text = markdown(head, body)
     bound = " ≥ means that the clients' core was full." if "≥" in text else ""
     return (
-        f"{text}\nThese are medians of {settings['rounds']} rounds. A ratio below 1 means that Ringhold needs less CPU time. "
+        f"{text}\nHigher is better. These are medians of {settings['rounds']} rounds. "
         f"Both sides sync every SET to disk.\nRinghold's processes together have one CPU core, and so have the rival's.{bound}\n"
     )
 
 
-def round_rates(systems):
-    return " / ".join(at_least(metrics) + f"{float(format(metrics['ops_per_s']['median'], '.2g')):,.0f}" for metrics in systems)
+def round_rate(metrics):
+    return at_least(metrics) + f"{float(format(metrics['ops_per_s']['median'], '.2g')):,.0f}"
 
 
 def rounds_of_choices(rows, document):

@@ -11,7 +11,7 @@ def text():
 
 
 def way(number):
-    """The text of one of the four ways of use."""
+    """The text of one of the five ways of use."""
     return re.search(rf"^\*\*{number}\. .*?(?=^\*\*\d\. |^## )", text(), re.DOTALL | re.MULTILINE)[0]
 
 
@@ -21,7 +21,7 @@ def block(part, language):
 
 
 def compose_commands():
-    """The arguments of each line of the fourth way."""
-    commands = [shlex.split(line, comments=True) for line in block(way(4), "sh")]
+    """The arguments of each line of the fifth way."""
+    commands = [shlex.split(line, comments=True) for line in block(way(5), "sh")]
     assert all(command[0] == "docker-compose" for command in commands), commands
     return [command[1:] for command in commands]

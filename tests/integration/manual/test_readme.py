@@ -1,4 +1,4 @@
-"""Runs the README's ways of use as they are printed; only the ports differ. test_containers.py runs the fourth."""
+"""Runs the README's ways of use as they are printed; only the ports differ. test_containers.py runs the fifth."""
 
 import json
 import re
@@ -17,8 +17,9 @@ def prompt_direct_connection_and_resize():
     """On one cluster and in the page's order, since each way uses what the one before has left."""
     with Reader() as reader:
         reader.type(readme.block(readme.text(), "sh")[0])
+        run_an_application(reader)
         use_the_prompt(reader)
-        open_the_dashboard_and_run_a_program(reader)
+        open_the_dashboard(reader)
         check_the_diagram(reader)
         connect_directly(reader)
         resize(reader)
@@ -33,8 +34,16 @@ def the_compose_lines_fit_the_file():
     assert status[1] in [name for name, service in services.items() if service["command"][0] == "ringhold-proxy"], status
 
 
+def run_an_application(reader):
+    reader.save("direct.py", "\n".join(readme.block(readme.way(1), "python")))
+    assert reader.type("python3 direct.py") == ["1", ""]
+    [tunnel] = readme.block(readme.way(1), "sh")
+    reader.save("app.py", "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).incr('visits'))")
+    assert reader.type(tunnel) == ["2", ""]
+
+
 def use_the_prompt(reader):
-    command, *shown = map(reader.with_own_ports, readme.block(readme.way(1), "console"))
+    command, *shown = map(reader.with_own_ports, readme.block(readme.way(2), "console"))
     prompt = reader.with_own_ports(f"127.0.0.1:{PROXY_PORT}> ")
     with Terminal(["env", "-C", reader.folder, *shlex.split(command.removeprefix("$ "))], env=reader.env) as terminal:
         for number, line in enumerate(shown):
@@ -45,14 +54,12 @@ def use_the_prompt(reader):
         assert terminal.screen.text() == shown, terminal.screen.text()
 
 
-def open_the_dashboard_and_run_a_program(reader):
-    dashboard, tunnel = readme.block(readme.way(1), "sh")
+def open_the_dashboard(reader):
+    [dashboard] = readme.block(readme.way(2), "sh")
     with Terminal(["env", "-C", reader.folder, *shlex.split(dashboard, comments=True)], env=reader.env) as terminal:
         terminal.shows("http://")
         terminal.type("\x03")
         assert terminal.wait() == 0
-    reader.save("app.py", "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).hget('user:7', 'name').decode())")
-    assert reader.type(tunnel) == ["Ada", ""]
 
 
 def check_the_diagram(reader):
@@ -63,13 +70,13 @@ def check_the_diagram(reader):
 
 
 def connect_directly(reader):
-    command, *shown = readme.block(readme.way(2), "console")
+    command, *shown = readme.block(readme.way(3), "console")
     printed = reader.type(command.removeprefix("$ "))
     assert printed == [*shown, ""], printed
 
 
 def resize(reader):
-    way = readme.way(3)
+    way = readme.way(4)
     start, file, status, stop = re.findall(r"`((?:cluster|build)/[^`]+)`", way)
     edited = "\n".join(readme.block(way, "json"))
     *old, new = json.loads(reader.with_own_ports(edited))["servers"]
