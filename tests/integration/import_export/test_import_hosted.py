@@ -79,7 +79,7 @@ def a_source_that_lists_no_databases():
 
 @case()
 def the_rights_of_the_manual_are_enough():
-    page = (workspace.ROOT / "docs" / "from-redis.md").read_text()
+    page = (workspace.ROOT / "docs" / "import.md").read_text()
     rules = [found.replace("\\|", "|").split() for found in re.findall(r"^\|.*\| `([~+].*)` \|$", page, re.MULTILINE)]
     with RealRedis("redis7", *AT_ONCE) as source, standalone() as target:
         fill(source, keys=20, large=20)
