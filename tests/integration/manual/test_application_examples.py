@@ -93,8 +93,8 @@ def writes_to_the_advised_database(example):
 
 @case()
 def examples_use_one_address():
-    """Only Sentinel needs the address of --one-redis."""
+    """Only its own page needs the address of --one-redis."""
     pages = {page: page.read_text() for page in (workspace.ROOT / "README.md", *(workspace.ROOT / "docs").glob("*.md"))}
-    pages[workspace.ROOT / "docs" / "applications.md"] = PAGE.replace(SECTIONS["Sentinel"], "")
+    del pages[workspace.ROOT / "docs" / "one-redis.md"]
     found = [(page, code) for page, text in pages.items() for code in re.findall(r"```.*?```|`[^`]+`", text, re.DOTALL) if "9442" in code]
     assert not found, found
