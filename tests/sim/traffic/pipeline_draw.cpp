@@ -116,7 +116,7 @@ void PipelineDraw::add_many_keys() {
 // In a whole database a script may use keys that it does not name.
 void PipelineDraw::add_script() {
   // The script waits for the message, so the rest is like a pipeline of its own, with two commits.
-  // Exempt by docs/databases.md: "a write, then a `PUBLISH`, and then a script that is not read-only"
+  // Exempt by cluster/upstream/README.md: "a write, then a `PUBLISH`, and then a script"
   if (has_message_since_script(pipeline_)) pipeline_.barriers += 2;
   const std::string one = any_key();
   const std::string value = next_value();
