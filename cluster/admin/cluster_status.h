@@ -222,7 +222,7 @@ void add_long_waits(ClusterStatus& status, const std::string& addr, const std::s
 ArchiveStatus archive_of(const std::vector<ShardStatus>& shards);
 std::uint32_t slots_in(const std::vector<MoveStatus>& moves);
 
-// One line of JSON; docs/client.md describes it. Text that is not UTF-8 is shown with replacement characters.
+// One line of JSON; README.md describes it. Text that is not UTF-8 is shown with replacement characters.
 std::string cluster_status_json(const ClusterStatus& status);
 
 }  // namespace ringhold

@@ -11,7 +11,7 @@
 namespace ringhold {
 
 struct ClusterWarning {
-  std::string_view kind;  // A machine-readable name. docs/client.md lists all kinds.
+  std::string_view kind;  // A machine-readable name. README.md lists all kinds.
   std::string text;       // A human-readable sentence.
 };
 

@@ -1,4 +1,4 @@
-// The replies of CLUSTER PLAN and CLUSTER BALANCE. docs/client.md describes them.
+// The replies of CLUSTER PLAN and CLUSTER BALANCE. README.md describes them.
 #pragma once
 
 #include <string>

@@ -5,6 +5,14 @@
 #include "common/resp/memory_errors.h"
 
 namespace ringhold {
+namespace limits {
+
+// After a group, the next one waits for this part of its duration, but for no longer than the maximum.
+constexpr int kGroupGatherShare = 10;
+constexpr std::chrono::milliseconds kGroupGatherTimeMax{10};
+
+}  // namespace limits
+
 namespace {
 
 std::size_t bytes_in_queue(const OpenTransaction& transaction) {
@@ -62,7 +70,8 @@ class TransactionQueue::NextGroup {
 
 void TransactionQueue::add(const TransactionPtr& transaction) {
   const bool must_queue = transaction->has_been_sent_back() || transaction->locks_all_keys() ||
-                          transaction->uses_silent_shard() || used_keys_.overlaps(transaction->names());
+                          transaction->uses_silent_shard() || gathering_->active() ||
+                          used_keys_.overlaps(transaction->names());
   used_keys_.add(transaction->names());
   if (must_queue) {
     transaction
@@ -135,11 +144,21 @@ std::optional<PlannedTransaction> TransactionQueue::dequeue_and_plan(WaitingTran
 // The next transactions start in a later event-loop turn, so that the clients and commands that waited for
 // the previous locks go first.
 void TransactionQueue::start_group_soon() {
-  if (group_started_at_ || waiting_.empty() || std::exchange(is_start_scheduled_, true)) return;
+  if (group_started_at_ || gathering_->active() || waiting_.empty() ||
+      std::exchange(is_start_scheduled_, true))
+    return;
   home_.world.scheduler.post(guard_.wrap([this] {
     is_start_scheduled_ = false;
     start_group();
   }));
+}
+
+// The clients of a group tend to come back at once. If the next group left without them, two groups would
+// alternate for good, and each would wait for the other.
+void TransactionQueue::gather_next_group() {
+  const auto time =
+      std::chrono::floor<std::chrono::milliseconds>(home_.last_group_duration / limits::kGroupGatherShare);
+  if (time.count() > 0) gathering_->start(std::min(time, limits::kGroupGatherTimeMax));
 }
 
 void TransactionQueue::start_group() {
@@ -179,6 +198,7 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, AttemptKind kind) 
     home_.last_group_duration =
         home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
     update_contention_limit(members);
+    if (members.all().size() - members.deferred_count() > 1) gather_next_group();
   }
   start_group_soon();
 }

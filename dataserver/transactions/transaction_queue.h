@@ -44,6 +44,7 @@ class TransactionQueue {
   // paused instead.
   std::optional<PlannedTransaction> dequeue_and_plan(WaitingTransactions::iterator position);
   void start_group_soon();
+  void gather_next_group();
   // Takes the next transactions from the queue, and starts a two-phase commit for them.
   void start_group();
   void start(AttemptKind kind, std::vector<PlannedTransaction> members);
@@ -70,6 +71,8 @@ class TransactionQueue {
   // When the running group of transactions started, or nullopt if no group is running.
   std::optional<MonoTime> group_started_at_;
   bool is_start_scheduled_ = false;
+  // Runs while the clients of the last group may still join the next one. See gather_next_group().
+  std::unique_ptr<Timer> gathering_ = home_.world.scheduler.make_timer([this] { start_group_soon(); });
   Guard guard_;
 };
 

@@ -34,6 +34,7 @@ void Caller::on_lost() {
   database_ = {};
   watched_.reset();
   connection_.watched.clear();
+  connection_.may_know_cluster = false;
   if (done_ != nullptr) std::exchange(done_, nullptr)(std::nullopt);
 }
 

@@ -163,6 +163,7 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
                                !calls[i].group.database.is_whole() && chooses_among_keys_of(calls[i]) &&
                                !(load_.must_be_available && is_at_proxy_);
     if (may_pass_over && reply.is_error() && !is_uncertain(reply)) continue;
+    if (may_pass_over && !reply.is_error()) load_.oracle.add_consumers(calls[i]);
     is_settled = load_.oracle.take(may_pass_over ? with_served_keys(calls[i], reply) : calls[i], reply,
                                    caller.connection()) &&
                  is_settled;

@@ -62,6 +62,7 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
     }
   }
   if (call.is_transaction() && !reply.is_error() && !reply.is_null()) check_watched(call, connection);
+  connection.may_know_cluster = connection.may_know_cluster || call.row->group == CommandGroup::kCluster;
   count_unwatched_writes(call);
   // Exempt by docs/databases.md: "It may also do so once without a change"
   if (call.is_transaction() && reply.is_null() && !connection.has_sent_watch)
@@ -133,6 +134,10 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
   if (context.is_inner)
     record(call, reply, context.connection.name + (context.in_script ? ", script" : ", EXEC"));
   if (is_refusal(reply)) return take_refusal(call, reply);
+  // Exempt by docs/databases.md: "a `SORT` pattern that leads to other slots is refused"
+  if (context.connection.may_know_cluster && reply.is_error() &&
+      reply.text.contains("denied in Cluster mode"))
+    return;
   switch (entrance_of(*call.row)) {
     case Entrance::kOnKeys:
       return take_command(call, reply, context);

@@ -33,6 +33,7 @@ class Oracle {
     };
     std::map<NamedKey, Watched> watched;  // as they were at WATCH
     bool has_sent_watch = false;
+    bool may_know_cluster = false;
   };
 
   struct Stats {
