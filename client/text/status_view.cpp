@@ -47,8 +47,12 @@ std::string hit_rate_text(const std::vector<Json>& shards, int columns) {
 std::string fullest_text(const std::vector<Json>& shards, int columns) {
   const Json* fullest = nullptr;
   double part = 0;
+  double total = 0;
+  bool have_all_bounds = true;
   for (const Json& shard : shards) {
     const double bound = number_of(shard, "max_bytes").value_or(0);
+    total += bound;
+    have_all_bounds = have_all_bounds && bound > 0;
     const double used = number_of(shard, "bytes").value_or(0);
     if (bound <= 0 || (fullest != nullptr && used / bound <= part)) continue;
     fullest = &shard;
@@ -58,8 +62,11 @@ std::string fullest_text(const std::vector<Json>& shards, int columns) {
   const std::string which = shards.size() > 1 ? fmt::format("shard {} is the fullest, with ",
                                                             dash_if_empty(text_of(*fullest, "name")))
                                               : "";
-  const std::string text =
+  std::string text =
       fmt::format("memory: {}{:.0f}% of {}", which, part * 100, bytes_text(number_of(*fullest, "max_bytes")));
+  // CONFIG SET maxmemory takes this total.
+  if (shards.size() > 1 && have_all_bounds)
+    text += fmt::format("; maxmemory is {} in all", bytes_text(total));
   return "\n" + fitted(text, columns) + "\n";
 }
 

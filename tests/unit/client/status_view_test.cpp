@@ -123,6 +123,14 @@ TEST_CASE("render_status: hits, and keys that went, over all shards") {
   CHECK(text->ends_with("\nhit rate 88.5%, 1,200 keys expired, 55 evicted\n"));
 }
 
+TEST_CASE("render_status: the limit of all shards stands beside that of the fullest") {
+  const auto text = render_status(R"({"cluster": "c", "epoch": 1, "shards": [
+    {"name": "a", "bytes": 100, "max_bytes": 2048, "replicas": []},
+    {"name": "b", "bytes": 512, "max_bytes": 1024, "replicas": []}]})",
+                                  {});
+  CHECK(text->contains("memory: shard b is the fullest, with 50% of 1.0 KB; maxmemory is 3.0 KB in all\n"));
+}
+
 TEST_CASE("render_status: the fullest shard, and the databases that lie on one") {
   const auto text = render_status(R"({"cluster": "c", "epoch": 1, "shards": [
     {"name": "a", "bytes": 100, "max_bytes": 0, "replicas": [], "databases": [
