@@ -56,7 +56,7 @@ bool Router::is_unsharded(Database database) const {
 }
 
 bool Router::is_dead_cache(std::size_t shard) const {
-  return by_index_[shard] != nullptr && by_index_[shard]->is_down() &&
+  return by_index_[shard] != nullptr && by_index_[shard]->is_refusing() &&
          !topology()->shards[shard].is_durable();
 }
 
@@ -315,7 +315,7 @@ void Router::free_request(UpstreamRequest& request) {
   if (request.stamps != nullptr)
     std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence, request.commands());
   if (request.is_run()) request.run.clear();
-  if (request.target.many_slots) request.several_slots = std::vector<Slot>();
+  if (!request.several_slots.empty()) request.several_slots = std::vector<Slot>();
   request.id = 0;
   request.arguments.clear();
   if (request.arguments.capacity() > kKeptArgumentBytes) request.arguments.release_if_empty();

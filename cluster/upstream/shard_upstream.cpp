@@ -376,12 +376,15 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
   return request;
 }
 
+bool ShardUpstream::is_long_closed(const Lane& lane) const {
+  return !is_open(lane) && world_.clock.turn_time() - lane.closed_since >= options_.deadline && !is_busy() &&
+         !was_paused_lately();
+}
+
 // If a shard has been unreachable for a whole deadline, further requests fail at once until it is back,
 // except blocking commands.
 void ShardUpstream::refuse_if_long_closed(Lane& lane) {
-  if (lane.refusing || is_open(lane)) return;
-  if (world_.clock.turn_time() - lane.closed_since < options_.deadline || is_busy() || was_paused_lately())
-    return;
+  if (lane.refusing || !is_long_closed(lane)) return;
   lane.refusing = true;
   while (lane.patient < lane.parked.size()) {
     if (lane.parked[lane.patient]->may_wait()) {

@@ -176,6 +176,8 @@ class ShardUpstream final : private PeerLinkHandler {
 
   // Whether no leader is known, but an election or a first connection may still be in progress.
   bool is_looking_for_leader() const;
+  // Whether it has been unreachable for a whole deadline, so that requests fail at once.
+  bool is_refusing() const { return is_long_closed(lanes_.front()); }
   // Whether it has no leader, and none is expected within moments.
   bool is_down() const { return !is_open(lanes_.front()) && !is_looking_for_leader(); }
 
@@ -259,6 +261,7 @@ class ShardUpstream final : private PeerLinkHandler {
   void stamp_take(const Lane& lane, UpstreamRequest& request, CommandMessage& message);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
   void send_parked(Lane& lane, bool renews_deadlines = false);
+  bool is_long_closed(const Lane& lane) const;
   void refuse_if_long_closed(Lane& lane);
   // Takes a parked request out of this pool.
   UpstreamRequest& take_parked(Lane& lane, std::size_t index = 0);

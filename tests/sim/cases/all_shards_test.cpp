@@ -137,6 +137,21 @@ TEST_CASE("all shards: KEYS finds a key that is renamed between two shards' answ
   CHECK(client.replies.front() == "*1\r\n" + bulk_of(to));
 }
 
+TEST_CASE("all shards: an MSET stays whole while the link to a cache is being made again") {
+  MovingWorld w(0);
+  RespClient& client = w.connect();
+  const std::string near = key_of(w, w.server(0).shard);
+  const std::string far = key_of(w, w.server(1).shard);
+  REQUIRE(w.ask(client, {"MSET", near, "old", far, "old"}) == "+OK\r\n");
+  w.sim.fabric().cut(w.proxy(0), *w.server(1).process, 100);
+  w.sim.run_for(milliseconds(2));
+  w.sim.fabric().stall(w.proxy(0), *w.server(1).process);
+  w.send(client, {"MSET", near, "new", far, "new"});
+  w.sim.run_for(milliseconds(50));
+  CHECK(w.ask(w.connect(w.second_proxy()), {"MGET", near, far}) ==
+        "*2\r\n" + bulk_of("new") + bulk_of("new"));
+}
+
 TEST_CASE("all shards: a server whose shard was removed counts the keys of the last shard") {
   ClusterWorld w(2);
   RespClient& direct = w.connect(w.server(1).address);

@@ -151,8 +151,10 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
     // Exempt by docs/errors.md: "all keys of a command must be in the same slot."
     if (!is_at_proxy_ && reply.text.starts_with("CROSSSLOT") &&
-        (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged()))
+        (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged())) {
+      if (calls[i].is_transaction()) caller.connection().watched.clear();
       continue;
+    }
     // Exempt by docs/queues-and-messages.md: "the client gets nil, even if the key has elements"
     if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) {
       load_.oracle.add_consumers(calls[i]);

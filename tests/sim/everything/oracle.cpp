@@ -87,8 +87,9 @@ void Oracle::add_consumers(const Call& call) {
   const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kConsumer);
   if (!read) return;
   for (const std::string_view key : read->keys) {
-    store_.execute({"xgroup", "createconsumer", std::string(key), std::string(read->group.value_or("")),
-                    std::string(read->consumer)},
+    // A read of the history behind the last possible ID finds nothing, but creates the consumer or renews its idle time.
+    store_.execute({"xreadgroup", "GROUP", std::string(read->group.value_or("")), std::string(read->consumer),
+                    "STREAMS", std::string(key), "18446744073709551615-18446744073709551614"},
                    call.group.database, {.now = now_()});
   }
 }

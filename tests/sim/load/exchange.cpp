@@ -58,6 +58,11 @@ std::string line_key(std::uint64_t number) {
   return fmt::format("{}:line", number % kLineKeys);
 }
 
+// Exempt by docs/scripts.md: "Two leaders in a row have failed or were replaced"
+bool met_two_failovers(const ReplyValue& error) {
+  return error.text.contains("one leader after another");
+}
+
 std::int64_t number_in(const ReplyValue& reply) {
   return reply.kind == ReplyValue::Kind::kInteger ? reply.integer : parse_int64(reply.text).value_or(0);
 }
@@ -127,9 +132,7 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
     const bool is_passing = failure->text.starts_with("CLUSTERDOWN") ||
                             failure->text.starts_with("UNCERTAIN") ||
                             failure->text.find("was ended after a second") != std::string::npos;
-    // Exempt by docs/scripts.md: "Two leaders in a row have failed or were replaced"
-    const bool met_two_failovers = failure->text.find("one leader after another") != std::string::npos;
-    if ((must_be_available_ && !met_two_failovers) || !is_passing)
+    if ((must_be_available_ && !met_two_failovers(*failure)) || !is_passing)
       books_.complain(fmt::format("{} got {}", first, failure->text));
     give_up();
   };
@@ -217,7 +220,8 @@ void Trader::send_count(const std::vector<Command>& commands) {
     const ReplyValue& last = replies.back();
     if (!last.is_error() || !last.text.starts_with("UNCERTAIN")) --books_.open;
     if (!last.is_error() && !last.is_null()) ++books_.counted;
-    if (last.is_error() && must_be_available_) books_.complain("a transaction got " + last.text);
+    if (last.is_error() && must_be_available_ && !met_two_failovers(last))
+      books_.complain("a transaction got " + last.text);
     last.is_error() ? give_up() : rest();
   });
 }
@@ -259,7 +263,8 @@ void Trader::write_journal() {
         ListTransaction& ended = books_.journal[number];
         const ReplyValue& last = replies.back();
         if (last.is_error()) {
-          if (must_be_available_) books_.complain("a transaction got " + last.text);
+          if (must_be_available_ && !met_two_failovers(last))
+            books_.complain("a transaction got " + last.text);
           if (!last.text.starts_with("UNCERTAIN")) ended.end = ListTransaction::End::kNotExecuted;
           return give_up();
         }
