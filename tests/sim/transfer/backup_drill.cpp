@@ -222,7 +222,11 @@ class BackupDrill {
       const Folio& folio = rng_.pick(ledger_.folios());
       const bool flushes_all = rng_.one_in(2);
       site_.insist({folio.select(), {flushes_all ? "FLUSHALL" : "FLUSHDB"}});
-      cuts_.push_back({"before-flush", all, flushes_all ? std::nullopt : std::optional(folio.database)});
+      // The lock of a flush across shards lists every slot, which is more than a shrunk limit keeps of the log.
+      // Exempt by docs/backups.md: "The archive then has a gap, and continues from new snapshots."
+      const bool locks_all_keys = flushes_all || !folio.database.is_whole();
+      if (!locks_all_keys || plan_.archive_log_bytes_max == limits::kArchiveLogBytesMax)
+        cuts_.push_back({"before-flush", all, flushes_all ? std::nullopt : std::optional(folio.database)});
     } else {
       const UnixMs middle = load_slowly();
       // The load may be more than replicas keep for the archive, which then says that it has a gap.
