@@ -106,7 +106,6 @@ void Sender::record_repeated_read(UpstreamRequest& request) {
 }
 
 bool Sender::may_have_overtaken_read(const UpstreamRequest& request) const {
-  if (broken("later-read-not-repeated")) return false;
   return request.delivery.is_overtaken_read || backlog_.any_of([&request](const UpstreamRequest& other) {
     return other.origin.order < request.origin.order && other.row->id == CommandId::kAtomicRo &&
            other.shares_keys_with(request);

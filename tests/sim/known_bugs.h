@@ -241,7 +241,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     // The results of one Redis on several shards
     {"keys-split-by-shard", "MGET, MSET and DEL go to each shard separately"},
     {"all-keys-shard-by-shard", "KEYS, DBSIZE and flushes reach each shard at its own instant"},
-    {"later-read-not-repeated", "a marked read sees older values than an earlier one of its pipeline"},
     {"changes-ignored", "a marked read is answered although its keys have changed"},
     {"one-change-unchecked", "a marked read that finds a change at one shard does not ask the others again"},
     {"overtaken-script-repeated",

@@ -137,6 +137,32 @@ TEST_CASE("all shards: KEYS finds a key that is renamed between two shards' answ
   CHECK(client.replies.front() == "*1\r\n" + bulk_of(to));
 }
 
+TEST_CASE("all shards: a read sees no older values than an earlier read that is repeated") {
+  ClusterWorld w(3, 2);
+  RespClient& client = w.connect();
+  RespClient& other = w.connect(w.cluster.proxies()[1].address);
+  const std::string a = key_of(w, w.server(0).shard);
+  const std::string b = key_of(w, w.server(1).shard);
+  const std::string c = key_of(w, w.server(2).shard);
+  w.ask_all(client, {{"SET", c, "c"}, {"MGET", a, b, c}});
+  REQUIRE(w.ask(other, {"MSET", a, "old", b, "old"}) == "+OK\r\n");
+  // The first read finds two changes, but has to wait for the third shard before it is repeated.
+  w.sim.fabric().stall(w.proxy(0), *w.server(2).process);
+  client.replies.clear();
+  w.sim.run_on(*w.loops.front(), [&] {
+    for (std::uint32_t i = 0; i <= limits::kOrderedPipelineDefault; ++i) client.send({"MGET", a, b, c});
+  });
+  w.sim.run_for(milliseconds(20));
+  w.send(client, {"MGET", a, b});
+  w.sim.run_for(milliseconds(20));
+  REQUIRE(w.ask(other, {"MSET", a, "new", b, "new"}) == "+OK\r\n");
+  w.sim.fabric().unstall_all();
+  REQUIRE(w.sim.run_until([&] { return client.replies.size() == limits::kOrderedPipelineDefault + 2; },
+                          seconds(3)));
+  REQUIRE(client.replies.front().contains("new"));
+  CHECK(client.replies.back() == "*2\r\n" + bulk_of("new") + bulk_of("new"));
+}
+
 TEST_CASE("all shards: an MSET stays whole while the link to a cache is being made again") {
   MovingWorld w(0);
   RespClient& client = w.connect();

@@ -1,7 +1,6 @@
 // express-session with connect-redis: visitors fill their baskets, log out and come back.
 'use strict';
 const http = require('node:http');
-const { RedisStore } = require('connect-redis');
 const session = require('express-session');
 const { main, nodeRedis, sideBySide } = require('./common.cjs');
 
@@ -18,6 +17,8 @@ function site(store) {
 }
 
 main(async () => {
+  // connect-redis can only be imported, and `import` ignores NODE_PATH.
+  const { RedisStore } = await import(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
   const store = new RedisStore({ client: await nodeRedis(), ttl: 3600 });
   const server = site(store);
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
