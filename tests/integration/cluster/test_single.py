@@ -126,7 +126,7 @@ def shutdown_at_the_proxy_is_the_data_servers():
     """It is refused while the keys cannot be saved."""
     with single(*KINDS["cache"]) as server, server.connect("admin") as admin:
         assert admin.command("SET", "k", "v") == "OK"
-        (server.folder / "keys.rh.new").mkdir()
+        eventually(lambda: (server.folder / "keys.rh.new").mkdir() or True, "no backup has that file")
         assert "NOSAVE" in str(admin.command("SHUTDOWN")) and admin.command("GET", "k") == b"v"
         (server.folder / "keys.rh.new").rmdir()
         admin.send_command("SHUTDOWN")
