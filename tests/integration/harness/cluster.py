@@ -158,7 +158,8 @@ class Cluster:
     def wait_serving(self, timeout=20):
         client = self.proxy.redis()
         eventually(lambda: client.dbsize() is not None, "every shard answers through the proxy", timeout)
-        client.close()
+        # close() leaves the pool's connection open, and a caught error keeps the client from being freed.
+        client.connection_pool.disconnect()
 
     def ask(self, address, *words):
         """On a connection of its own, which no later count of clients sees. Cheap enough for a loop that waits."""
