@@ -28,6 +28,7 @@
 #include "tests/sim/scenario/run.h"
 #include "tests/sim/transfer/run_transfer.h"
 #include "tests/sim/transfer/throttled.h"
+#include "tests/sim/world/files.h"
 
 namespace ringhold::sim {
 namespace {
@@ -118,6 +119,7 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::st
 RunResult run_scenarios(const Options& options, std::uint64_t seed) {
   const RunOptions run{seed, options.verbose, options.trace ? stdout : nullptr, !options.any_pace,
                        !options.no_drain};
+  disk_time_min = seed % 3 == 0 ? kCloudDiskTimeMin : kLocalDiskTimeMin;
   if (options.scenario == "large") return run_large_seed(run, options.shards);
   RunResult all;
   for (const Scenario& scenario : kScenarios) {

@@ -19,7 +19,7 @@ namespace {
 using std::chrono::microseconds;
 
 // Of an operation: the time of a fast disk, and of one that has more to do.
-constexpr std::int64_t kDelayMinUs = 50;
+constexpr std::int64_t kDelayMinUs = kLocalDiskTimeMin.count();
 constexpr std::int64_t kDelayMaxUs = 5000;
 // Of a throttled disk, in addition to the time in its queue.
 constexpr std::int64_t kLatencyMaxUs = 500;
@@ -160,7 +160,8 @@ void SimDisk::start(DiskOperation operation, DiskDone done) {
 }
 
 bool SimDisk::syncs_on_loop() {
-  const bool is_fast = !files_.throttle && !files_.faults().hangs && files_.faults().slow.count() == 0;
+  const bool is_fast = disk_time_min == kLocalDiskTimeMin && !files_.throttle && !files_.faults().hangs &&
+                       files_.faults().slow.count() == 0;
   return may_sync_on_loop && is_fast && may_sync_on_loop() && loop_.chaos().one_in(2) &&
          std::exchange(synced_in_turn_, loop_.turn_time()) != loop_.turn_time();
 }
@@ -173,7 +174,8 @@ void SimDisk::run_on_loop(const DiskOperation& operation, DiskDone done) {
 void SimDisk::finish_later(const std::shared_ptr<DiskOperation>& shared, DiskDone done) {
   const std::int64_t slowest =
       std::max(files_.throttle ? kLatencyMaxUs : kDelayMaxUs, std::int64_t{files_.faults().slow.count()});
-  auto delay = microseconds(loop_.chaos().between(kDelayMinUs, slowest));
+  const std::int64_t fastest = files_.throttle ? kDelayMinUs : disk_time_min.count();
+  auto delay = microseconds(loop_.chaos().between(fastest, slowest));
   SimWorld& world = loop_.sim();
   if (files_.throttle) delay += files_.throttle->admit(world.now(), shared->what, shared->bytes);
   world.push(world.now() + delay, &loop_, [this, &world, shared, done = std::move(done)] {

@@ -36,6 +36,12 @@ struct DiskFaults {
   bool hangs = false;                         // no operation ends meanwhile
 };
 
+// No disk operation is faster than this, unless its disk is throttled. On a disk that is never fast, as in a cloud,
+// the writes of the log and the batches of commands overlap.
+inline constexpr std::chrono::microseconds kLocalDiskTimeMin{50};
+inline constinit std::chrono::microseconds disk_time_min = kLocalDiskTimeMin;
+inline constexpr std::chrono::microseconds kCloudDiskTimeMin{1200};
+
 // The process crashes at one of its writes or syncs.
 struct CrashPoint {
   enum class When : std::uint8_t {
