@@ -92,6 +92,8 @@ class BackupJob final : private BackupObserver {
   // gets about a millisecond in each turn, however long the turns of others are.
   void grant(std::chrono::microseconds time);
   bool running() const { return state_ != State::kIdle; }
+  // Whether it is waiting for Options::is_settled.
+  bool is_settling() const { return state_ == State::kSettling; }
   // If it is waiting for Options::is_settled, it asks again now.
   void on_settled() {
     if (state_ != State::kSettling) return;

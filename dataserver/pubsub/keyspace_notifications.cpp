@@ -82,10 +82,9 @@ void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, Name
     return;
   }
   event_bytes_ += sizeof(Event) + key.name.size();
-  const std::uint64_t ahead = shard_.batch_ahead();
-  if (std::exchange(uncommitted_batch_, ahead) != ahead) committed_count_ = events_.size();
-  events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
-                 {name, which, shard_.store().tenants().id_of(key.database), std::move(key)});
+  events_.insert(
+      events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
+      {name, which, shard_.store().tenants().id_of(key.database), std::move(key), shard_.batch_ahead()});
   if (!publish_timer_->active()) publish_timer_->start(std::chrono::milliseconds(0));
 }
 
@@ -100,13 +99,13 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
 // leader keeps no events, because its batch may be rolled back.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
-  if (uncommitted_batch_ != 0 && shard_.batch_ahead() == uncommitted_batch_ && shard_.leads()) {
-    const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_count_);
+  const auto rest = std::ranges::find_if(
+      events, [this](const Event& event) { return shard_.has_batch_ahead(event.batch); });
+  if (rest != events.end() && shard_.leads()) {
     events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
     events.erase(rest, events.end());
     publish_timer_->start(kScriptPause);
   }
-  committed_count_ = 0;
   for (const Event& event : events) event_bytes_ -= sizeof(Event) + event.key.name.size();
   return events;
 }
@@ -121,7 +120,7 @@ void KeyspaceNotifications::publish() {
   if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
-  for (const auto& [event, which, tenant, key] : events) {
+  for (const auto& [event, which, tenant, key, batch] : events) {
     if (tenant != shard_.store().tenants().id_of(key.database)) continue;  // The tenant has been dropped.
     const int database = shard_.store().tenants().number_of(key.database);
     const Database home = shard_.store().tenants().home_of(key.database);

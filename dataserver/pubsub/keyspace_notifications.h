@@ -35,6 +35,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
     KeyEventClass which;  // The class of the event, as in notify-keyspace-events.
     TenantId tenant;
     NamedKey key;
+    std::uint64_t batch;  // LocalShard::batch_ahead() at the time of the event.
   };
   void on_event(KeyEvent what, const HashedKey& key) override;
   void insert(std::string_view name, KeyEventClass which, const HashedKey& key,
@@ -59,11 +60,6 @@ class KeyspaceNotifications final : private KeyEventQueue {
   // The number of events that were dropped because of MemoryLimits::key_events_bytes_max, and have not been
   // reported in a warning yet.
   std::uint64_t dropped_count_ = 0;
-  // Identifies the batch of writes that was executed but not yet committed when the last event was added.
-  // This is 0 if there was no such batch. See LocalShard::batch_ahead().
-  std::uint64_t uncommitted_batch_ = 0;
-  // The number of events at the front of `events_` that precede the uncommitted batch.
-  std::size_t committed_count_ = 0;
   std::unique_ptr<Timer> publish_timer_;
   // True if a key has just been removed in order to be overwritten. The following creation of that key then
   // publishes no `new` event.

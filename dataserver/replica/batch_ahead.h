@@ -19,10 +19,16 @@ namespace ringhold {
 
 class BatchAhead final : public OutcomeTaker {
  public:
-  BatchAhead(std::uint64_t origin, raft::Term term) : origin_(origin), term_(term) {}
+  // `reply_changes` is ReplyRecords::changes() before the batch.
+  BatchAhead(std::uint64_t origin, raft::Term term, std::uint64_t reply_changes)
+      : origin_(origin), term_(term), reply_changes_(reply_changes) {}
 
   std::uint64_t origin() const { return origin_; }
   raft::Term term() const { return term_; }
+  std::uint64_t reply_changes_before() const { return reply_changes_; }
+  // The digest of the batch's entry. It must be computed before the next batch changes the store.
+  void set_digest(std::uint64_t digest) { digest_ = digest; }
+  std::uint64_t digest() const { return digest_; }
   void take(ReplyStatus status, std::string_view reply) override {
     held_bytes_ += reply.size();
     outcomes_.push_back({status, /*is_back=*/false, std::string(reply), {}, {}});
@@ -83,6 +89,8 @@ class BatchAhead final : public OutcomeTaker {
   };
   std::uint64_t origin_;
   raft::Term term_;
+  std::uint64_t reply_changes_;
+  std::uint64_t digest_ = 0;
   std::vector<Outcome> outcomes_;
   std::vector<SentMessage> messages_;
   std::bitset<kAllSlots> touched_;

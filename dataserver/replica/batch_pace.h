@@ -8,22 +8,35 @@
 #include <chrono>
 #include <cstddef>
 
-#include "common/reactor/clock.h"
+#include "common/reactor/fastest_time.h"
+
+namespace ringhold::limits {
+
+// The most batches that a leader has executed and not yet committed. Each keeps its replies and what is needed
+// to roll it back. More would gain nothing, because the log has at most three writes in flight.
+inline constexpr std::size_t kBatchesAheadMax = 3;
+
+}  // namespace ringhold::limits
 
 namespace ringhold {
 
 class BatchPace {
  public:
-  void record_commit(MonoTime proposed_at, MonoTime now);
+  void record_commit(MonoTime proposed_at, MonoTime now) { fastest_commit_.record(proposed_at, now); }
+  // Must be called for each batch that has to run ahead of the log, such as a batch with a script.
+  void record_script(MonoTime now);
   // Returns true if another batch may be proposed. `in_flight` batches have not been applied yet, and the
   // newest of them was proposed `age` ago.
   bool may_overlap(std::size_t in_flight, MonoTime::duration age) const;
+  // Returns true if batches overlap, and a script is likely to follow soon. Other batches should then run ahead
+  // too, or the script would have to wait until they are applied.
+  bool expects_script(MonoTime now) const { return now < expects_script_until_; }
 
  private:
-  // The duration of the fastest commit in the current measuring period, and in the previous period.
-  MonoTime::duration fastest_commit_ = MonoTime::duration::max();
-  MonoTime::duration previous_fastest_commit_ = MonoTime::duration::max();
-  MonoTime period_ends_at_{};
+  bool are_commits_slow() const;
+
+  FastestTime fastest_commit_;
+  MonoTime expects_script_until_{};
 };
 
 }  // namespace ringhold

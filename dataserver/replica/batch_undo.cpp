@@ -25,18 +25,22 @@ bool is_cheap_to_read_slowly(const Entry& entry) {
 }  // namespace
 
 void BatchUndo::begin(UnixMs log_time) {
-  end();
-  has_saved_everything_ = true;
-  log_time_ = log_time;
-  functions_version_ = state_.functions().version();
+  allowed_bytes_ = 0;
+  if (!can_roll_back()) end();
+  layers_.emplace_back(store_, log_time, state_.functions().version());
   state_.records().set_savepoint();
   state_.changed_keys().set_savepoint();
   state_.locks().set_savepoint();
-  store_.observe(*this, kChanges);
+  if (layers_.size() == 1) update_observing();
+}
+
+void BatchUndo::update_observing() {
+  has_saved_everything_ = !layers_.empty();
+  has_saved_everything_ ? store_.observe(*this, kChanges) : store_.stop_observing(*this);
 }
 
 void BatchUndo::before_change(const HashedKey& key) {
-  if (!has_saved_everything_ || keys_.has(key)) return;
+  if (!has_saved_everything_ || layers_.back().keys.has(key)) return;
   const Entry* entry = store_.peek(key);
   const bool is_table = entry != nullptr && entry->payload() == Payload::kTable;
   // Saving a large list or stream costs memory at once, because its ItemReader records each chunk. Other
@@ -46,7 +50,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   has_saved_everything_ =
       is_free ? fits_undo_limit(0)
               : fits_undo_limit(entry->bytes()) && (allowed_bytes_ != 0 || is_cheap_to_read_slowly(*entry));
-  if (has_saved_everything_) keys_.save(key, entry);
+  if (has_saved_everything_) layers_.back().keys.save(key, entry);
 }
 
 // Stops saving if a rollback has become impossible. This is done only between commands, because a running
@@ -57,30 +61,36 @@ void BatchUndo::after(const CommandRow& row) {
 }
 
 bool BatchUndo::can_roll_back() const {
-  return has_saved_everything_ && fits_undo_limit(0) && state_.functions().version() == functions_version_ &&
+  return has_saved_everything_ && fits_undo_limit(0) &&
+         state_.functions().version() == layers_.back().functions_version &&
          state_.changed_keys().can_roll_back();
 }
 
-bool BatchUndo::roll_back() {
-  if (!can_roll_back()) return false;
+std::optional<UnixMs> BatchUndo::roll_back() {
+  if (!can_roll_back()) return std::nullopt;
+  const UnixMs log_time = layers_.back().log_time;
   store_.stop_observing(*this);
-  store_.keep_due_after(log_time_);
+  store_.keep_due_after(log_time);
   state_.locks().roll_back();
-  keys_.restore(log_time_);
+  // What has expired by the time of an older batch must come back too, because that batch may be rolled back.
+  layers_.back().keys.restore(layers_.front().log_time);
   state_.changed_keys().roll_back();
-  if (!broken("undo-keeps-replies")) state_.records().roll_back();
-  end();
-  return true;
+  broken("undo-keeps-replies") ? state_.records().release_savepoint() : state_.records().roll_back();
+  layers_.pop_back();
+  update_observing();
+  return log_time;
 }
 
-void BatchUndo::end() {
-  has_saved_everything_ = false;
-  store_.stop_observing(*this);
+void BatchUndo::release_oldest() {
   state_.records().release_savepoint();
   state_.changed_keys().release_savepoint();
   state_.locks().release_savepoint();
-  keys_.clear();
-  allowed_bytes_ = 0;
+  broken("commit-frees-newest-layer") ? layers_.pop_back() : layers_.pop_front();
+  if (layers_.empty()) update_observing();
+}
+
+void BatchUndo::end() {
+  while (!layers_.empty()) release_oldest();
 }
 
 }  // namespace ringhold

@@ -180,12 +180,29 @@ std::string_view ProposalQueue::why_front_waits() const {
   const bool may_grow =
       &first == open_batch_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
   if (may_grow && is_gathering_) return "more commands are arriving";
-  if (!must_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
-  // A batch that is executed before its commit needs the state that results from all entries in the log.
+  if (!should_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
   if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
-  const bool is_at_rest =
-      proposed_.empty() && core()->leads_with_all() && core()->applied() == core()->log().last_index();
-  return is_at_rest ? "" : kAwaitsMajority;
+  return may_run_ahead() ? "" : kAwaitsMajority;
+}
+
+// A batch that is executed before its commit needs the state that results from all entries in the log.
+bool ProposalQueue::may_run_ahead() const {
+  if (!core()->leads_with_all()) return false;
+  if (proposed_.empty()) return core()->applied() == core()->log().last_index();
+  return proposed_.size() < limits::kBatchesAheadMax && has_executed_all_proposed() &&
+         state_.can_add_batch_ahead() && may_overlap();
+}
+
+bool ProposalQueue::has_executed_all_proposed() const {
+  const auto has_run = [this](const Proposal& one) { return one.runs_ahead && one.term == core()->term(); };
+  return proposed_.size() == state_.batches_ahead() && std::ranges::all_of(proposed_, has_run);
+}
+
+// Running ahead copies the commands once more, which is not worthwhile for a full batch.
+bool ProposalQueue::should_run_ahead(const Proposal& batch) const {
+  return must_run_ahead(batch) ||
+         (pace_.expects_script(world_.clock.turn_time()) && !batch.commands.empty() &&
+          batch.writer.bytes() < full_batch_bytes() && has_executed_all_proposed());
 }
 
 // Returns true if the leader must execute the batch before its commit. This is so if one of its commands
@@ -218,16 +235,14 @@ bool ProposalQueue::may_overlap() const {
     ++batches;
     last = &one;
   }
-  // Do not propose another batch while a batch that was executed before its commit is in flight. More scripts
-  // are likely to follow, and they would have to wait until the additional batch is applied.
-  return last == nullptr ||
-         (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
+  return last == nullptr || pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at);
 }
 
 void ProposalQueue::advance_first_proposal() {
   Proposal& first = queued_.front();
   if (!first.parts.empty()) return propose_next_entry();
-  first.runs_ahead = must_run_ahead(first);
+  if (must_run_ahead(first)) pace_.record_script(world_.clock.turn_time());
+  first.runs_ahead = should_run_ahead(first);
   seal(first);
   first.runs_ahead ? run_ahead(first) : split_into_entries(first, first.payload);
 }

@@ -1,8 +1,8 @@
 // ProposalQueue is the only path into a shard's log. Batches of commands and all other entries wait here in a
 // single order, and only pump() takes them out, from the front.
 //
-//   submit() ─▶ the open batch ─┐                 ┌─▶ runs ahead, once all before it is applied ─┐
-//   add() ────▶ an entry ───────┴─▶ queued_ ─▶ pump() ──────────────────────────────────────────┴─▶ proposed_
+//   submit() ─▶ the open batch ─┐                 ┌─▶ runs ahead, once all before it has run ─┐
+//   add() ────▶ an entry ───────┴─▶ queued_ ─▶ pump() ────────────────────────────────────────┴─▶ proposed_
 //
 // A batch "runs ahead" if the leader executes it before proposing it, as is necessary for scripts. Nothing
 // overtakes a batch that waits to run ahead. Every proposal ends in one of three ways: it is applied, it is
@@ -172,6 +172,12 @@ class ProposalQueue {
   std::string_view why_front_waits() const;
   // Returns true if the leader must execute the batch before its commit.
   bool must_run_ahead(const Proposal& batch) const;
+  // Returns true if the leader must execute the batch before its commit, or should do so for later scripts.
+  bool should_run_ahead(const Proposal& batch) const;
+  // Returns true if every proposal in the log that is not applied yet has been executed already.
+  bool has_executed_all_proposed() const;
+  // Returns true if the state is ready for a batch to run ahead.
+  bool may_run_ahead() const;
   // Returns true if another batch may be proposed although earlier batches may not be committed yet.
   bool may_overlap() const;
   void advance_first_proposal();

@@ -164,7 +164,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   bool may_read(MonoTime fresh_now) const;
   // Whether the store contains writes of a script that are not in the log yet.
   bool is_ahead() const { return state_.is_ahead(); }
-  // A number by which to tell that batch from the next; 0 if there is none.
+  // A number that identifies the newest such batch; 0 if there is none.
   std::uint64_t batch_ahead() const { return state_.batch_ahead(); }
   // Confirms reads by asking a majority, if may_read() is false. `done` may be called at once; with false if
   // this replica does not lead.

@@ -100,11 +100,11 @@ void ReplicatedStore::apply(const raft::Entry& entry) {
   digest_ = 0;
   if (is_stopped_ || is_lost_) return;
   // Another leader has taken over, and what this one ran ahead with is not in the log.
-  if (ahead_ != nullptr && entry.position.term > ahead_->term()) take_back_ahead();
+  while (is_ahead() && !is_lost_ && entry.position.term > newest_ahead().term()) take_back_ahead();
   if (is_lost_) return;
   std::string joined;
   apply_payload(joiner_.take(entry, joined));
-  if (!flushes_.empty() && ahead_ == nullptr && !is_lost_) report_flushes(entry.position);
+  if (!flushes_.empty() && !is_ahead() && !is_lost_) report_flushes(entry.position);
 }
 
 void ReplicatedStore::report_flushes(raft::Position entry) {
@@ -121,13 +121,12 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
   if (payload.empty()) return;
   const auto kind = static_cast<PayloadKind>(payload.front());
   if (kind != PayloadKind::kCommands) {
-    if (ahead_ != nullptr) return lose_state();
+    if (is_ahead()) return lose_state();
     brought_time_ = std::max(brought_time_, time_brought_by(payload));
   }
   switch (kind) {
     case PayloadKind::kCommands:
       apply_batch(payload);
-      record_digest(payload);
       if (args_.capacity() > kArgumentsKept) args_ = std::vector<std::string_view>();
       return;
     case PayloadKind::kTopology:
@@ -151,11 +150,11 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
 }
 
 // What other entries do shows in the digests of later batches.
-void ReplicatedStore::record_digest(std::string_view batch) {
-  if (!digest()) return;
+std::uint64_t ReplicatedStore::digest_after(std::string_view batch) const {
+  if (!digest()) return 0;
   const Store* arrived = state_.moves().hidden_keys();
-  digest_ = digest_after_batch(batch, store_, log_time_, time_before_) + state_.functions().all().size() +
-            (arrived == nullptr ? 0 : arrived->size());
+  return digest_after_batch(batch, store_, log_time_, time_before_) + state_.functions().all().size() +
+         (arrived == nullptr ? 0 : arrived->size());
 }
 
 std::optional<std::uint64_t> ReplicatedStore::digest() const {
@@ -192,8 +191,12 @@ void ReplicatedStore::set_log_level(ReleaseLevel level) {
 void ReplicatedStore::apply_batch(std::string_view payload) {
   BatchReader batch(payload);
   const BatchHead& head = batch.head();
-  if (ahead_ != nullptr) return take_ahead(head) ? void() : lose_state();
-  run_batch(batch, payload, taker_.is_own(head) ? &taker_ : nullptr);
+  if (!is_ahead()) {
+    run_batch(batch, payload, taker_.is_own(head) ? &taker_ : nullptr);
+    digest_ = digest_after(payload);
+  } else if (!take_ahead(head)) {
+    lose_state();
+  }
 }
 
 void ReplicatedStore::run_batch(BatchReader& batch, std::string_view payload, OutcomeTaker* taker) {
@@ -417,9 +420,8 @@ bool only_pops(const CommandRow& row, std::span<const std::string_view> args) {
 // that, because a pop from a packed value may free no memory.
 void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker) {
   constexpr std::uint64_t kFraming = 8;  // a small element is so many times larger in a reply
-  if (reply_.size() > limits::kSmallReplyBytes && reply_.size() > kFraming * paid_bytes &&
-      ahead_ == nullptr && taker.held_bytes() > store_.memory_limits().held_replies_bytes_max &&
-      !only_pops(row, args_)) {
+  if (reply_.size() > limits::kSmallReplyBytes && reply_.size() > kFraming * paid_bytes && !is_ahead() &&
+      taker.held_bytes() > store_.memory_limits().held_replies_bytes_max && !only_pops(row, args_)) {
     ReplyWriter error(reply_, RespVersion::k2);
     replace_large_reply(row, error, 0);
   }
@@ -538,7 +540,7 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
   BackupJob::Options options;
   options.path = path;
   options.walk_after_flush = true;
-  options.is_settled = [this] { return ahead_ == nullptr && !is_busy(); };
+  options.is_settled = [this] { return !is_ahead() && !is_busy(); };
   options.log_time = [this] { return log_time_; };
   options.about = [this, about = std::move(about)] {
     BackupHeader header;
@@ -617,8 +619,7 @@ void ReplicatedStore::drop_keys() {
     job_.reset();
     end_save_later(Error{"the state was replaced by a newer snapshot"});
   }
-  end_ahead();
-  undo_.end();
+  forget_ahead();
   flushes_.clear();
   is_lost_ = false;
   lagging_watches_ = {};

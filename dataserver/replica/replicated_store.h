@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -126,10 +127,11 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // Only the leader runs scripts, before it proposes their batch; the log then contains their writes. Until
   // that batch is applied, the state is ahead of the log; if another entry is committed instead, the batch
   // is taken back (BatchUndo), or else the state must be rebuilt. In the same way the leader decides which
-  // commands fit into --max-memory.
+  // commands fit into --max-memory. Several batches may be ahead; "the batch" below is the newest of them.
 
-  // Executes a batch of this replica's clients after everything in the log, and returns the payload to
-  // propose for it. It may take long: see LongWork. Precondition: !is_ahead().
+  // Executes a batch of this replica's clients after everything in the log and after the batches that are
+  // ahead, and returns the payload to propose for it. It may take long: see LongWork. Precondition:
+  // !is_ahead() || can_add_batch_ahead().
   std::string run_ahead(RunningBatch& batch, raft::Term term);
   std::string run_ahead(std::string_view payload, raft::Term term);
   // How many of the batch's commands that was: it stops when they have written or replied much. Precondition:
@@ -145,9 +147,15 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_evicting() const { return is_evicting_; }
   // Whether a script has paused. Committed entries are held back meanwhile.
   bool is_busy() const;
-  bool is_ahead() const { return ahead_ != nullptr; }
-  // The origin of that batch; 0 if there is none.
+  bool is_ahead() const { return !ahead_.empty(); }
+  std::size_t batches_ahead() const { return ahead_.size(); }
+  // Returns false if the batches that are ahead must be applied before another runs. A snapshot needs a state
+  // that equals the log, and the record of a flush needs the state of its own entry.
+  bool can_add_batch_ahead() const { return flushes_.empty() && (job_ == nullptr || !job_->is_settling()); }
+  // The origin of the batch; 0 if there is none.
   std::uint64_t batch_ahead() const;
+  // Whether the batch with this origin is still ahead.
+  bool has_batch_ahead(std::uint64_t origin) const;
   // Call it between two scripts: a snapshot may be waiting for a moment at which the state is that of the
   // log.
   void let_snapshot_begin() {
@@ -157,7 +165,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_ahead_at(std::optional<Slot> slot) const;
   // Call it if the batch was not committed, and never will be.
   void give_up_ahead();
-  // The same, if its term is over.
+  // The same, if its term is over. Older batches stay ahead, because the next leader may commit them.
   void take_back_ahead();
   // Reports the outcomes of the batch's commands to the ReplyTaker. They are valid once it is committed.
   // Precondition: is_ahead().
@@ -190,7 +198,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void report_flushes(raft::Position entry);
   void apply_batch(std::string_view payload);
   void run_batch(BatchReader& batch, std::string_view payload, OutcomeTaker* taker);
-  void record_digest(std::string_view batch);
+  // Returns the digest of the batch that has just been executed.
+  std::uint64_t digest_after(std::string_view batch) const;
   void begin_batch(const BatchHead& head);
   void reclaim_if_grown();
   // What only a leader that runs ahead knows about a command.
@@ -250,7 +259,10 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // False if the batch cannot be taken back.
   bool redo_ahead(std::string_view in_log);
   bool take_ahead(const BatchHead& head);
-  std::unique_ptr<BatchAhead> end_ahead();
+  BatchAhead& newest_ahead() const { return *ahead_.back(); }
+  // Must be called for each batch that has been removed from `ahead_`.
+  void on_ahead_ended(const BatchAhead& batch);
+  void forget_ahead();
   void lose_state();
   void drop_keys();
   void apply_topology(std::string_view payload);
@@ -268,8 +280,9 @@ class ReplicatedStore final : public raft_io::StateMachine {
   ReplyTaker& taker_;
   ScriptMeans scripts_;
   const ReleaseLevel known_;
-  bool is_stopped_ = false;            // because of an unknown entry
-  std::unique_ptr<BatchAhead> ahead_;  // null: the state is that of the log
+  bool is_stopped_ = false;  // because of an unknown entry
+  // Oldest first. If it is empty, the state is that of the log.
+  std::deque<std::unique_ptr<BatchAhead>> ahead_;
   BatchUndo undo_{state_};
   FlushWatch flushes_{
       state_, [this](std::uint32_t number, const SlotSet& units) { taker_.before_flush(number, units); }};

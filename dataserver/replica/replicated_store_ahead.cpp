@@ -1,4 +1,5 @@
 // What the leader executes ahead of the log: scripts, chains, and commands that may be refused.
+#include <algorithm>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -31,7 +32,7 @@ bool ReplicatedStore::is_busy() const {
 // nothing to come to.
 bool ReplicatedStore::may_change(raft::Term term, bool is_urgent) {
   if (!is_busy()) return true;
-  if (is_urgent || (ahead_ != nullptr && term > ahead_->term())) scripts_.runner->end_now();
+  if (is_urgent || (is_ahead() && term > newest_ahead().term())) scripts_.runner->end_now();
   return false;
 }
 
@@ -41,12 +42,12 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
 }
 
 std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
-  INVARIANT(ahead_ == nullptr);
+  INVARIANT(!is_ahead() || (newest_ahead().term() == term && flushes_.empty()));
   const BatchHead& head = batch.head();
-  ahead_ = std::make_unique<BatchAhead>(head.origin, term);
-  BatchAhead& ahead = *ahead_;
-  state_.records().set_ahead(true);
-  state_.locks().set_ahead(true);
+  BatchAhead& ahead =
+      *ahead_.emplace_back(std::make_unique<BatchAhead>(head.origin, term, state_.records().changes()));
+  state_.records().set_ahead_from(ahead_.front()->reply_changes_before());
+  state_.locks().begin_batch_ahead(head.origin);
   undo_.begin(log_time_);
   begin_batch(head);
   const std::uint64_t own_value_bytes_max = store_.options().value_bytes_max;
@@ -65,14 +66,16 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
   store_.set_value_bytes_max(own_value_bytes_max);
   std::string in_log = log.take();
   if (ahead.is_spoiled()) ahead.set_spoiled(!redo_ahead(in_log));
+  ahead.set_digest(digest_after(in_log));
   return in_log;
 }
 
 // Takes the whole batch back, and applies what the log is to get of it, as any follower will. Replies and key
 // events stay those of the first time.
 bool ReplicatedStore::redo_ahead(std::string_view in_log) {
-  if (is_lost_ || !undo_.roll_back()) return false;
-  log_time_ = undo_.log_time();
+  const std::optional<UnixMs> time = is_lost_ ? std::nullopt : undo_.roll_back();
+  if (!time) return false;
+  log_time_ = *time;
   undo_.begin(log_time_);
   flushes_.clear();
   KeyEventQueue* const events = store_.event_queue();
@@ -84,12 +87,12 @@ bool ReplicatedStore::redo_ahead(std::string_view in_log) {
 }
 
 std::optional<std::string> ReplicatedStore::cancelled_reply() const {
-  if (ahead_ == nullptr || !ahead_->is_last_cancelled()) return std::nullopt;
-  return std::string(ahead_->reply());
+  if (!is_ahead() || !newest_ahead().is_last_cancelled()) return std::nullopt;
+  return std::string(newest_ahead().reply());
 }
 
 bool ReplicatedStore::is_spoiled() const {
-  return ahead_ != nullptr && ahead_->is_spoiled();
+  return is_ahead() && newest_ahead().is_spoiled();
 }
 
 namespace {
@@ -112,12 +115,12 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   std::vector<std::uint32_t> keys;
   const bool has_keys = key_positions(row, args, keys).ok() && !keys.empty();
   if (is_in_chain(command.stamp.sharing)) {
-    if (breaks_chain(command.stamp)) return ahead_->take(ReplyStatus::kChainBroken, {});
+    if (breaks_chain(command.stamp)) return newest_ahead().take(ReplyStatus::kChainBroken, {});
     command.stamp.sharing = StampSharing::kNone;
     if (row.is_read_only()) return keep_read_ahead(head, command, args[keys.front()], log);
   }
   if (row.id == CommandId::kLoadStep) {
-    ahead_->touch(row, args, command.database);
+    newest_ahead().touch(row, args, command.database);
     return run_step_ahead(head, command, log);
   }
   const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
@@ -159,11 +162,11 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   lead.is_refused = refuses(memory) || refuses(quota);
   // A repeated MSET gets past its stamp, since it may have slots left to write.
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
-  if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
+  if (lead.writes == nullptr) newest_ahead().touch(row, args, command.database);
   const std::size_t events = store_.event_queue() != nullptr ? store_.event_queue()->size() : 0;
   const MonoTime began = world_.clock.tick();
-  const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
-  if (lead.writes != nullptr) ahead_->add_unlogged_time(world_.clock.tick() - began - writes.time);
+  const bool is_executed = run_stamped(head, command, seed, &newest_ahead(), lead);
+  if (lead.writes != nullptr) newest_ahead().add_unlogged_time(world_.clock.tick() - began - writes.time);
   // A script that needs all keys comes again as a transaction across shards. A client cannot give it another
   // stamp for that, so the record under its stamp is rolled back.
   const bool frees_stamp =
@@ -178,13 +181,14 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   if (!ends_batch) undo_.allow(0);
   undo_.after(row);
   if (ends_batch) {
-    ahead_->cancel_last();
-    ahead_->set_spoiled(frees_stamp || !writes.bytes().empty());
-    if (ahead_->is_spoiled() && store_.event_queue() != nullptr) store_.event_queue()->drop_from(events);
+    newest_ahead().cancel_last();
+    newest_ahead().set_spoiled(frees_stamp || !writes.bytes().empty());
+    if (newest_ahead().is_spoiled() && store_.event_queue() != nullptr)
+      store_.event_queue()->drop_from(events);
     writes.clear();
   }
   if (!is_executed) return log.add(command);
-  const std::string_view reply = ahead_->reply();
+  const std::string_view reply = newest_ahead().reply();
   // Other replicas skip a read, but would count an outcome as a write: see ChangedKeys.
   const bool is_refused_write = !row.is_read_only() && (lead.is_refused || is_out_of_memory(reply));
   if (lead.writes == nullptr && !is_refused_write) return log.add(command);
@@ -192,7 +196,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const CommandRow& outcome_row = command_row(CommandId::kScriptWrites);
   const std::string_view written[] = {outcome_row.name, {}, {}, writes.bytes()};
   for_each_command(outcome_row, written, [&](const CommandRow& inner, Envelope::Args one) {
-    ahead_->touch(inner, one, command.database);
+    newest_ahead().touch(inner, one, command.database);
   });
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
@@ -204,7 +208,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
 }
 
 void ReplicatedStore::mark_order_ahead(const BatchHead& head, const BatchCommand& write, BatchWriter& log) {
-  if (ahead_->is_last_cancelled() || !state_.records().has(write.stamp)) return;
+  if (newest_ahead().is_last_cancelled() || !state_.records().has(write.stamp)) return;
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(write.arguments, args));
   for (const OrderMark& mark : marks_of(write, *find_command(args).row, args)) {
@@ -221,7 +225,7 @@ void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command
   evict_ahead(head, std::nullopt, log);
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites failed_step(seed);
-  run_stamped(head, command, seed, ahead_.get(),
+  run_stamped(head, command, seed, &newest_ahead(),
               {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling(store_)});
   undo_.after(command_row(CommandId::kLoadStep));
   if (!failed_step.bytes().empty()) command.arguments = failed_step.bytes();
@@ -242,8 +246,8 @@ void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand comman
                                       BatchWriter& log) {
   const std::uint64_t seed = seed_of_next(head, log);
   if (broken("kept-read-repeated") && state_.records().has(command.stamp)) command.stamp = {};
-  if (!run(head, command, seed, ahead_.get(), {.is_kept_read = true})) return log.add(command);
-  const std::string_view reply = ahead_->reply();
+  if (!run(head, command, seed, &newest_ahead(), {.is_kept_read = true})) return log.add(command);
+  const std::string_view reply = newest_ahead().reply();
   const ShardLoader& loader = state_.loader();
   const bool takes_writes =
       !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
@@ -266,7 +270,7 @@ bool ReplicatedStore::refuse_stamp(const BatchCommand& command, const CommandRow
     return false;
   ByteBuffer error;
   ReplyWriter(error, command.resp).error(why);
-  ahead_->take(ReplyStatus::kDone, error.view());
+  newest_ahead().take(ReplyStatus::kDone, error.view());
   return true;
 }
 
@@ -282,7 +286,7 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
     for (const auto& [database, args] : unlink_commands(keys)) {
       const ByteBuffer encoded = encoded_arguments(args);
       const BatchCommand unlink{.arguments = encoded.view(), .database = database};
-      ahead_->touch(command_row(CommandId::kUnlink), args, database);
+      newest_ahead().touch(command_row(CommandId::kUnlink), args, database);
       is_evicting_ = true;
       run(head, unlink, seed_of_next(head, log), nullptr, {});
       is_evicting_ = false;
@@ -294,56 +298,74 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
 }
 
 std::uint64_t ReplicatedStore::batch_ahead() const {
-  return ahead_ != nullptr ? ahead_->origin() : 0;
+  return is_ahead() ? newest_ahead().origin() : 0;
+}
+
+bool ReplicatedStore::has_batch_ahead(std::uint64_t origin) const {
+  return std::ranges::any_of(ahead_, [origin](const auto& batch) { return batch->origin() == origin; });
 }
 
 std::size_t ReplicatedStore::commands_ahead() const {
-  return ahead_->commands();
+  return newest_ahead().commands();
 }
 
 MonoTime::duration ReplicatedStore::unlogged_time_ahead() const {
-  return ahead_->unlogged_time();
+  return newest_ahead().unlogged_time();
 }
 
 bool ReplicatedStore::take_ahead(const BatchHead& head) {
-  if (head.origin != ahead_->origin()) return false;
-  const std::unique_ptr<BatchAhead> ahead = end_ahead();
-  undo_.end();
-  if (taker_.is_own(head)) ahead->tell(taker_);
+  if (head.origin != ahead_.front()->origin()) return false;
+  if (undo_.layers() == ahead_.size()) undo_.release_oldest();
+  const std::unique_ptr<BatchAhead> oldest = std::move(ahead_.front());
+  ahead_.pop_front();
+  on_ahead_ended(*oldest);
+  digest_ = oldest->digest();
+  if (taker_.is_own(head)) oldest->tell(taker_);
   return true;
 }
 
 bool ReplicatedStore::is_ahead_at(std::optional<Slot> slot) const {
-  return ahead_ != nullptr && ahead_->has_touched(slot) && !broken("script-seen-before-commit");
+  if (!is_ahead() || broken("script-seen-before-commit")) return false;
+  if (broken("older-batch-seen-before-commit")) return newest_ahead().has_touched(slot);
+  return std::ranges::any_of(ahead_, [slot](const auto& batch) { return batch->has_touched(slot); });
 }
 
 void ReplicatedStore::tell_ahead() const {
-  ahead_->tell(taker_);
+  newest_ahead().tell(taker_);
 }
 
 void ReplicatedStore::give_up_ahead() {
-  if (ahead_ != nullptr) lose_state();
+  if (is_ahead()) lose_state();
 }
 
 void ReplicatedStore::take_back_ahead() {
-  if (ahead_ == nullptr) return;
-  if (is_lost_ || is_busy() || broken("deposed-keeps-script-writes") || !undo_.roll_back())
-    return lose_state();
+  if (!is_ahead()) return;
+  const bool may_roll_back = !is_lost_ && !is_busy() && !broken("deposed-keeps-script-writes");
+  const std::optional<UnixMs> time = may_roll_back ? undo_.roll_back() : std::nullopt;
+  if (!time) return lose_state();
   log::info(
       "this replica lost the leadership before a script's writes were committed, and has taken them back");
-  log_time_ = undo_.log_time();
+  log_time_ = *time;
   flushes_.clear();
-  end_ahead();
+  const std::unique_ptr<BatchAhead> newest = std::move(ahead_.back());
+  ahead_.pop_back();
+  on_ahead_ended(*newest);
+  if (broken("older-batch-not-taken-back")) forget_ahead();
 }
 
-std::unique_ptr<BatchAhead> ReplicatedStore::end_ahead() {
-  state_.records().set_ahead(false);
-  state_.locks().set_ahead(false);
-  return std::exchange(ahead_, nullptr);
+void ReplicatedStore::on_ahead_ended(const BatchAhead& batch) {
+  state_.locks().end_batch_ahead(batch.origin());
+  state_.records().set_ahead_from(is_ahead() ? std::optional(ahead_.front()->reply_changes_before())
+                                             : std::nullopt);
+}
+
+void ReplicatedStore::forget_ahead() {
+  for (const auto& batch : std::exchange(ahead_, {})) on_ahead_ended(*batch);
+  undo_.end();
 }
 
 void ReplicatedStore::lose_state() {
-  if (broken("deposed-keeps-script-writes")) return void(end_ahead());
+  if (broken("deposed-keeps-script-writes")) return forget_ahead();
   if (!std::exchange(is_lost_, true)) taker_.on_state_lost();
 }
 

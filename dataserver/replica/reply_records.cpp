@@ -1,6 +1,7 @@
 #include "dataserver/replica/reply_records.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -54,15 +55,15 @@ ReplyRecords::Sessions::value_type& ReplyRecords::use_session(std::uint64_t id) 
   const auto [place, is_new] = sessions_.try_emplace(id);
   Session& session = place->second;
   if (is_new) room_of(session).bytes += kSessionBytes;
-  if (saved_swept_at_) [[unlikely]]
-    undo_.push_back({is_new ? Undo::Step::kEraseSession : Undo::Step::kRestoreHead, id, session, {}});
+  if (is_saving_) [[unlikely]]
+    save({is_new ? Undo::Step::kEraseSession : Undo::Step::kRestoreHead, id, session, {}});
   session.change = ++changes_;
   return *place;
 }
 
 ReplyRecords::Sessions::iterator ReplyRecords::erase_session(Sessions::iterator session) {
   while (!session->second.records.empty()) erase(*session, session->second.records.begin());
-  if (saved_swept_at_) undo_.push_back({Undo::Step::kRestoreHead, session->first, session->second, {}});
+  if (is_saving_) save({Undo::Step::kRestoreHead, session->first, session->second, {}});
   room_of(session->second).bytes -= kSessionBytes;
   return sessions_.erase(session);
 }
@@ -87,8 +88,8 @@ inline void ReplyRecords::insert(Sessions::value_type& session, Record record) {
   room_of(own).bytes += cost_of(record);
   room_of(own).large_bytes += large_bytes_of(record);
   ++records_;
-  if (saved_swept_at_) [[unlikely]]
-    undo_.push_back({Undo::Step::kEraseRecord, id, {}, {.sequence = record.sequence}});
+  if (is_saving_) [[unlikely]]
+    save({Undo::Step::kEraseRecord, id, {}, {.sequence = record.sequence}});
   place == own.records.end() ? own.records.push_back(std::move(record))
                              : void(own.records.insert(place, std::move(record)));
 }
@@ -99,8 +100,8 @@ inline void ReplyRecords::erase(Sessions::value_type& session, const std::deque<
   room_of(own).bytes -= cost_of(*place);
   room_of(own).large_bytes -= large_bytes_of(*place);
   --records_;
-  if (saved_swept_at_) [[unlikely]]
-    undo_.push_back({Undo::Step::kRestoreRecord, id, {}, std::move(*place)});
+  if (is_saving_) [[unlikely]]
+    save({Undo::Step::kRestoreRecord, id, {}, std::move(*place)});
   place == own.records.begin() ? own.records.pop_front() : void(own.records.erase(place));
 }
 
@@ -109,24 +110,27 @@ inline void ReplyRecords::drop_below(Sessions::value_type& session, std::uint64_
   while (!records.empty() && records.front().sequence < sequence) erase(session, records.begin());
 }
 
-// --- the savepoint ---
+// --- savepoints ---
 
 void ReplyRecords::set_savepoint() {
-  release_savepoint();
-  saved_swept_at_ = swept_at_;
+  savepoints_.push_back({swept_at_, std::exchange(spare_undo_, {})});
+  is_saving_ = true;
 }
 
 void ReplyRecords::release_savepoint() {
-  saved_swept_at_.reset();
-  undo_.clear();
-  if (undo_.capacity() > kUndoStepsKept) undo_ = std::vector<Undo>();
+  if (savepoints_.empty()) return;
+  std::vector<Undo>& undo = savepoints_.front().undo;
+  undo.clear();
+  if (undo.capacity() <= kUndoStepsKept) spare_undo_ = std::move(undo);
+  savepoints_.erase(savepoints_.begin());
+  is_saving_ = !savepoints_.empty();
 }
 
 void ReplyRecords::roll_back() {
-  INVARIANT(saved_swept_at_.has_value());
-  swept_at_ = *std::exchange(saved_swept_at_, std::nullopt);
-  for (; !undo_.empty(); undo_.pop_back()) {
-    Undo& undo = undo_.back();
+  INVARIANT(is_saving_);
+  is_saving_ = false;
+  swept_at_ = savepoints_.back().swept_at;
+  for (Undo& undo : std::views::reverse(savepoints_.back().undo)) {
     auto& session = use_session(undo.session);
     switch (undo.step) {
       case Undo::Step::kEraseSession:
@@ -144,6 +148,8 @@ void ReplyRecords::roll_back() {
         break;
     }
   }
+  savepoints_.pop_back();
+  is_saving_ = !savepoints_.empty();
 }
 
 // --- commands ---

@@ -113,16 +113,18 @@ class ReplyRecords {
   const Sessions& sessions() const { return sessions_; }
   // Grows with each use of a session.
   std::uint64_t changes() const { return changes_; }
-  // The same, without the changes of a batch that the leader has run ahead of its log.
+  // The same, without the changes of the batches that the leader has run ahead of its log.
   std::uint64_t committed_changes() const { return ahead_from_.value_or(changes_); }
-  void set_ahead(bool is_ahead) { ahead_from_ = is_ahead ? std::optional(changes_) : std::nullopt; }
+  // `changes` is the value of changes() before the oldest of those batches, or nullopt if there is none.
+  void set_ahead_from(std::optional<std::uint64_t> changes) { ahead_from_ = changes; }
   // Counts the calls of record() that have kept a large reply.
   std::uint64_t large_replies() const { return large_replies_; }
   // Sets Record::unit, if there is such a record.
   void set_unit(const Stamp& stamp, std::uint16_t unit);
 
-  // Between these two calls, roll_back() takes back all changes except those of add(), clear() and read().
-  // That costs a few words for each change, however many records there are.
+  // There may be several savepoints. roll_back() takes back all changes since the newest, except those of add(),
+  // clear() and read(), and removes it. release_savepoint() removes the oldest. A savepoint costs a few words for
+  // each change, however many records there are.
   void set_savepoint();
   void release_savepoint();
   void roll_back();
@@ -145,6 +147,10 @@ class ReplyRecords {
     SessionHead head;
     Record record;
   };
+  struct Savepoint {
+    UnixMs swept_at = 0;
+    std::vector<Undo> undo;  // oldest first
+  };
 
   // The position of the record of `sequence`, or where it would be inserted.
   template <typename Records>
@@ -152,6 +158,7 @@ class ReplyRecords {
   const Record* find(const Stamp& stamp) const;
   std::size_t room_bytes_max() const { return bytes_max() + reply_kept_max(); }
   Room& room_of(const Session& session) { return rooms_[static_cast<std::size_t>(session.kind)]; }
+  void save(Undo undo) { savepoints_.back().undo.push_back(std::move(undo)); }
   // All changes go through these, which count the bytes and serve the savepoint.
   Sessions::value_type& use_session(std::uint64_t id);
   Sessions::iterator erase_session(Sessions::iterator session);
@@ -170,8 +177,9 @@ class ReplyRecords {
   std::uint64_t changes_ = 0;
   std::optional<std::uint64_t> ahead_from_;
   std::uint64_t large_replies_ = 0;
-  std::optional<UnixMs> saved_swept_at_;  // set while there is a savepoint
-  std::vector<Undo> undo_;                // oldest first
+  std::vector<Savepoint> savepoints_;  // oldest first
+  bool is_saving_ = false;             // True if there is a savepoint, except during a rollback.
+  std::vector<Undo> spare_undo_;       // Empty. It keeps the memory of the last released savepoint.
 };
 
 }  // namespace ringhold

@@ -20,7 +20,7 @@ LockScope lock_scope_of(const CommandRow& row, Database database) {
 }
 
 SlotLocks::State& SlotLocks::mutable_state() {
-  if (has_savepoint_ && !savepoint_) savepoint_ = state_;
+  if (!savepoints_.empty() && !savepoints_.back()) savepoints_.back() = state_;
   return state_;
 }
 
@@ -43,8 +43,8 @@ void SlotLocks::replace(State state) {
 }
 
 void SlotLocks::roll_back() {
-  if (savepoint_) replace(std::move(*savepoint_));
-  release_savepoint();
+  if (std::optional<State>& saved = savepoints_.back()) replace(std::move(*saved));
+  savepoints_.pop_back();
 }
 
 // --- locks ---
@@ -80,7 +80,7 @@ const TransactionOutcome* SlotLocks::outcome_with(const Stamp& stamp) const {
 void SlotLocks::commit(TransactionOutcome outcome) {
   const Id128 attempt = outcome.attempt;
   forget(attempt);
-  if (is_ahead_) committed_ahead_.insert(attempt);
+  if (batch_ahead_) committed_ahead_[attempt] = *batch_ahead_;
   mutable_state().outcome_bytes += outcome.bytes();
   state_.outcomes[attempt] = std::make_shared<const TransactionOutcome>(std::move(outcome));
 }

@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/command/command_table.h"
 #include "dataserver/replica/lock_counts.h"
@@ -59,11 +60,12 @@ class SlotLocks {
   // Returns false if the transaction's outcome comes from a batch that the leader has executed, but not
   // committed yet.
   bool is_in_log(const Id128& attempt) const { return !committed_ahead_.contains(attempt); }
-  // Must be called with true when the leader begins to execute a batch before its commit, and with false when
-  // the batch is applied or rolled back.
-  void set_ahead(bool is_ahead) {
-    is_ahead_ = is_ahead;
-    committed_ahead_.clear();
+  // Must be called when the leader begins to execute a batch before its commit, and when that batch is applied
+  // or rolled back. `batch` identifies it.
+  void begin_batch_ahead(std::uint64_t batch) { batch_ahead_ = batch; }
+  void end_batch_ahead(std::uint64_t batch) {
+    if (batch_ahead_ == batch) batch_ahead_.reset();
+    std::erase_if(committed_ahead_, [batch](const auto& one) { return one.second == batch; });
   }
   // Stores the outcome of a committed transaction until forget() is called.
   void commit(TransactionOutcome outcome);
@@ -95,14 +97,11 @@ class SlotLocks {
   // empty string if the name is too long or too many names are stored.
   std::string_view intern_event_name(std::string_view name);
 
-  // Between set_savepoint() and release_savepoint(), roll_back() restores the state as of set_savepoint().
-  void set_savepoint() {
-    release_savepoint();
-    has_savepoint_ = true;
-  }
+  // There may be several savepoints. roll_back() restores the state as of the newest, and removes it.
+  // release_savepoint() removes the oldest, if there is one.
+  void set_savepoint() { savepoints_.emplace_back(); }
   void release_savepoint() {
-    has_savepoint_ = false;
-    savepoint_.reset();
+    if (!savepoints_.empty()) savepoints_.erase(savepoints_.begin());
   }
   void roll_back();
 
@@ -142,12 +141,12 @@ class SlotLocks {
   State state_;
   // The names under the locks whose transactions may write.
   LockCounts written_;
-  // True while the state includes a batch that is not committed yet.
-  bool is_ahead_ = false;
-  // The transactions whose COMMIT the leader has executed, but whose log entry is not committed yet.
-  std::set<Id128> committed_ahead_;
-  bool has_savepoint_ = false;
-  std::optional<State> savepoint_;  // Copied from `state_` at the first change after the savepoint.
+  // The newest batch that the state includes although it is not committed yet.
+  std::optional<std::uint64_t> batch_ahead_;
+  // The transactions whose COMMIT the leader has executed, each with its batch, which is not committed yet.
+  std::map<Id128, std::uint64_t> committed_ahead_;
+  // Oldest first. Each is copied from `state_` at the first change after it was set.
+  std::vector<std::optional<State>> savepoints_;
   std::set<std::string, std::less<>> event_names_;
 };
 

@@ -85,6 +85,9 @@ class DurableShard final : public LocalShard {
   raft::LogIndex log_end() const override { return core()->log().last().index; }
   std::uint64_t copies_of(raft::LogIndex index) const override;
   std::uint64_t batch_ahead() const override { return replica_ != nullptr ? replica_->batch_ahead() : 0; }
+  bool has_batch_ahead(std::uint64_t batch) const override {
+    return replica_ != nullptr && replica_->state().has_batch_ahead(batch);
+  }
 
   bool stalls(const CommandRow& row, Database database) override;
   bool may_stall() override;

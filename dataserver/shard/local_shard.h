@@ -187,8 +187,10 @@ class LocalShard {
   virtual raft::LogIndex log_end() const { return {}; }
   // Returns the number of followers that have the log up to `index`.
   virtual std::uint64_t copies_of(raft::LogIndex /*index*/) const { return 0; }
-  // Identifies the batch whose writes are in the store but not committed yet. Returns 0 if there is none.
+  // Identifies the newest batch whose writes are in the store but not committed yet. Returns 0 if there is none.
   virtual std::uint64_t batch_ahead() const { return 0; }
+  // Returns true if the batch that batch_ahead() has named is neither committed nor rolled back yet.
+  virtual bool has_batch_ahead(std::uint64_t /*batch*/) const { return false; }
 
   // --- capacity: see Backpressure ---
   // stalls() returns true if the command must wait for the disk, eviction or the log. may_stall() returns

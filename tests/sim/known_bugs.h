@@ -30,6 +30,10 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"lease-kept-in-transfer", "a leader that hands over keeps serving reads by its lease"},
     {"lease-by-cached-clock", "the lease is checked against the time at which the turn began"},
     {"damage-taken-for-torn", "whatever is wrong at the end of a log is cut off"},
+    {"write-in-flight-reported", "a write of the log counts as durable when the one before it is"},
+    {"write-in-flight-called-synced", "a write of the log says that those in flight before it are synced"},
+    {"overlapping-failure-ignored", "a failed write of the log is not repeated if another is in flight"},
+    {"only-last-write-carried", "a start carries over only the last of the writes that were in flight"},
     {"empty-log-votes", "a voter whose log has gone starts as if it were new"},
     {"failed-append-ignored", "a leader whose disk fails counts itself"},
     {"membership-before-commit", "a leader changes members before it has committed anything"},
@@ -162,6 +166,9 @@ inline constexpr KnownBug kKnownBugs[] = {
     {"run-ignores-database", "a command joins a run of another database"},
     // Taking back a batch that ran ahead: dataserver/replica
     {"undo-keeps-new-keys", "a deposed leader keeps the keys that its script has created"},
+    {"older-batch-not-taken-back", "a deposed leader takes back only the newest of its batches"},
+    {"older-batch-seen-before-commit", "reads see the writes of a batch as soon as the next has run ahead"},
+    {"commit-frees-newest-layer", "a commit frees what is needed to take back a later batch"},
     {"undo-keeps-replies", "a deposed leader keeps the replies of the writes that it takes back"},
     // New shards: dataserver/migration
     {"slots-before-voters", "slots move to a shard whose founder is its only voter"},

@@ -39,30 +39,32 @@ bool ChangedKeys::is_full() const {
 void ChangedKeys::on_write(const HashedKey& key) {
   if (is_full() && !broken("changed-keys-unbounded")) return;
   const auto [place, is_new] = changed_.try_emplace(id_of(key));
-  if (savepoint_ && can_roll_back() && savepoint_->moment.era != 0)
-    savepoint_->changed.try_emplace(place->first, is_new ? std::nullopt : std::optional(place->second));
+  if (can_roll_back() && savepoints_.back().moment.era != 0)
+    savepoints_.back().changed.try_emplace(place->first,
+                                           is_new ? std::nullopt : std::optional(place->second));
   place->second = command_;
 }
 
 bool ChangedKeys::can_roll_back() const {
-  if (!savepoint_) return false;
-  const Moment& then = savepoint_->moment;
+  if (savepoints_.empty()) return false;
+  const Moment& then = savepoints_.back().moment;
   return then.era == 0 || (then.era == era_ && known_since_ <= then.command);
 }
 
 void ChangedKeys::roll_back() {
-  INVARIANT(savepoint_ && can_roll_back());
-  if (savepoint_->moment.era == 0) end();
-  for (const auto& [id, command] : savepoint_->changed) {
+  INVARIANT(can_roll_back());
+  const Savepoint& savepoint = savepoints_.back();
+  if (savepoint.moment.era == 0) end();
+  for (const auto& [id, command] : savepoint.changed) {
     if (command) {
       changed_[id] = *command;
     } else {
       changed_.erase(id);
     }
   }
-  command_ = savepoint_->moment.command;
-  until_ = savepoint_->until;
-  release_savepoint();
+  command_ = savepoint.moment.command;
+  until_ = savepoint.until;
+  savepoints_.pop_back();
 }
 
 void ChangedKeys::end() {

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "common/base/ids.h"
 #include "common/wire/codec.h"
@@ -51,10 +52,12 @@ class ChangedKeys final : private KeyObserver {
   // The same state of a key, at another moment.
   static std::string with_moment(std::string_view state, const Moment& moment);
 
-  // Between these two calls, roll_back() returns to the state at the first, unless the table was emptied
-  // since.
-  void set_savepoint() { savepoint_ = {moment(), until_, {}}; }
-  void release_savepoint() { savepoint_.reset(); }
+  // There may be several savepoints. roll_back() returns to the newest and removes it, unless the table was
+  // emptied since. release_savepoint() removes the oldest, if there is one.
+  void set_savepoint() { savepoints_.push_back({moment(), until_, {}}); }
+  void release_savepoint() {
+    if (!savepoints_.empty()) savepoints_.erase(savepoints_.begin());
+  }
   bool can_roll_back() const;
   void roll_back();
 
@@ -89,7 +92,7 @@ class ChangedKeys final : private KeyObserver {
   std::uint64_t command_ = 0;                                 // counted in this era
   std::uint64_t known_since_ = 0;                             // what was changed by earlier ones is forgotten
   std::unordered_map<std::uint64_t, std::uint64_t> changed_;  // by id_of: the last command
-  std::optional<Savepoint> savepoint_;
+  std::vector<Savepoint> savepoints_;                         // oldest first
 };
 
 }  // namespace ringhold

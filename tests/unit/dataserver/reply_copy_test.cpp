@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(RepliesOnTheirWay, "reply copy: a large reply goes with its ow
 
 TEST_CASE_FIXTURE(RepliesOnTheirWay, "reply copy: a write that is not committed is not known as executed") {
   execute(stamp(1, 1), ":1\r\n", moving);
-  kept.set_ahead(true);
+  kept.set_ahead_from(kept.changes());
   execute(stamp(1, 2), ":2\r\n", staying);
   ReplyCopy copy(kept, slots, kOwnLevel);
   send_replies(copy, Arrival::Step::kEnd, SIZE_MAX);

@@ -82,6 +82,72 @@ TEST_CASE("undo: keys, kept replies, watches and the log's time are as if the ba
   }
 }
 
+TEST_CASE("undo: of three batches ahead, the next leader commits some, and the others are taken back") {
+  const std::vector<std::vector<Words>> batches = {
+      {{"LPOP", "l"}, {"HSET", "h", "first", "1"}, {"SET", "first", "1"}, {"WATCH", "t"}},
+      {{"RENAME", "l", "moved"}, {"HSET", "h", "second", "2"}, {"DEL", "first"}, {"GETDEL", "soon"}},
+      {{"LPUSH", "moved", "x"}, {"DEL", "h", "z"}, {"XTRIM", "x", "MAXLEN", "1"}, {"APPEND", "t", "3"}},
+  };
+  for (const int items : {3, 2000}) {
+    for (std::size_t committed = 0; committed <= batches.size(); ++committed) {
+      TwoReplicas shard;
+      shard.stamps = true;
+      shard.apply({{"WATCH", "l"}});
+      fill_all_types(shard, items);
+      // The key `soon` expires before the first batch, and is first touched by the second.
+      shard.now += 5000;
+      std::vector<std::string> entries;
+      for (const std::vector<Words>& batch : batches) entries.push_back(shard.run_uncommitted(batch));
+      CHECK(shard.leader->state.is_ahead_at(slot_of("first")));
+      for (std::size_t i = 0; i < committed; ++i) {
+        CHECK(shard.commit(entries[i]).size() == batches[i].size());
+        CHECK(shard.leader->state.digest() == shard.follower->state.digest());
+      }
+      CHECK(shard.leader->state.is_ahead_at(slot_of("first")) == (committed < 2));
+      depose(shard);
+      CHECK(!shard.leader->state.is_lost());
+      for (ReplicaState* one : {&*shard.leader, &*shard.follower})
+        one->store.expire_slice(one->state.log_time(), SIZE_MAX);
+      CHECK(shard.agree());
+      CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+      CHECK(shard.apply_one({"PTTL", "soon"}) == (committed == 0 ? ":99\r\n" : ":-2\r\n"));
+    }
+  }
+}
+
+TEST_CASE("undo: a killed script takes back nothing of the batch before it") {
+  TwoReplicas shard;
+  shard.stamps = true;
+  fill_all_types(shard, 2000);
+  const std::string first = shard.run_uncommitted({{"INCR", "n"}, {"HSET", "h", "first", "1"}});
+  shard.leader->on_slice_end = [&shard] { CHECK(shard.leader->scripts.kill() == ""); };
+  const std::string second = shard.run_uncommitted(
+      {{"INCR", "n"}, script("redis.call('del', 'n') redis.call('hdel', 'h', 'first') while true do end")});
+  CHECK(shard.leader->get("n") == "2");
+  SUBCASE("both are committed") {
+    CHECK(shard.commit(first) == Replies{":1\r\n", ":1\r\n"});
+    CHECK(shard.commit(second).front() == ":2\r\n");
+  }
+  SUBCASE("neither is committed") {}
+  depose(shard);
+  CHECK(!shard.leader->state.is_lost());
+  CHECK(shard.agree());
+  CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+}
+
+TEST_CASE("undo: a batch that cannot be taken back costs a rebuild only until it is committed") {
+  for (const bool is_committed : {true, false}) {
+    TwoReplicas shard;
+    const std::string first = shard.run_uncommitted(
+        {{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)"}});
+    shard.run_uncommitted({{"SET", "k", "v"}});
+    if (is_committed) shard.commit(first);
+    depose(shard);
+    CHECK(shard.leader->state.is_lost() == !is_committed);
+    if (is_committed) CHECK(shard.agree());
+  }
+}
+
 TEST_CASE("undo: a list that many batches have set aside still comes back") {
   TwoReplicas shard;
   fill_all_types(shard, 2000);

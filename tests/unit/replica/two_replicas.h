@@ -139,7 +139,7 @@ class TwoReplicas {
     BatchWriter writer;
     writer.begin({.wall_ms = now,
                   .seed = index_ * 1000,
-                  .origin = index_,
+                  .origin = ++batches_,
                   .value_bytes_max = kValueBytesMax,
                   .reply_bytes_max = reply_bytes_max});
     for (const Words& words : commands) {
@@ -155,6 +155,7 @@ class TwoReplicas {
   sim::SimLoop& loop_ =
       sim_.add_process({.name = "r1", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
   std::uint64_t index_ = 0;
+  std::uint64_t batches_ = 0;
   std::uint64_t sequence_ = 0;
 };
 
