@@ -9,6 +9,19 @@
 
 namespace ringhold {
 
+namespace {
+
+// Returns true if the request is a write that waits for reads, which in turn wait for the commit of earlier
+// writes. If the pipeline had been collected first, it would have taken one commit as a chain.
+bool takes_second_commit(const UpstreamRequest& request, const Backlog& backlog, const RouteState& route) {
+  const bool is_one_slot = request.context.database.is_whole() || route.has_one_owner;
+  return is_one_slot && route.retries_writes && backlog.reads > 0 && request.is_plain() &&
+         !request.row->is_read_only() &&
+         backlog.any_of([](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
+}
+
+}  // namespace
+
 ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
     : Sender(router, client), route_(router.route_state()) {
   series_ = broken("late-command-passed") ? 0 : 1;
@@ -76,6 +89,8 @@ template <typename Append>
                          request.may_begin_run && may_overtake_messages_now()};
   command.may_overtake_message = may_have_pending_publish_ && may_overtake_message(request);
   if (batches_left_to_collect_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
+  if (backlog_.queue.empty() && takes_second_commit(request, backlog_, route_))
+    batches_left_to_collect_ = limits::kGatheredWaves;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
 }
