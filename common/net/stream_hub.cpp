@@ -74,6 +74,7 @@ void StreamHub::flush_all() {
   // What a flush triggers (on_drained, and commands that run then) is flushed in the next turn, so that one
   // stream cannot hold the loop.
   flushing_.swap(urgent_);
+  const bool has_fan_out = fan_out_.is_large();
   const bool clients_wait =
       fan_out_.has_subscribers() && fan_out_.keeps_waiting(!gathered_.empty(), loop_.now());
   if (!gathered_.empty() && !gathering_.keeps_waiting(loop_.turn_time(), loop_.now())) {
@@ -81,6 +82,9 @@ void StreamHub::flush_all() {
     gathered_.clear();
   }
   if (!clients_wait) {
+    // The publishers come last in the list. If they are answered first, their next commands arrive while the
+    // subscribers are written to, and all share the next writes.
+    if (has_fan_out) std::ranges::reverse(dirty_);
     flushing_.insert(flushing_.end(), dirty_.begin(), dirty_.end());
     dirty_.clear();
   }
