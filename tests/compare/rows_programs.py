@@ -16,7 +16,11 @@ SECONDS = 2
 
 
 def groups():
-    storages = (("durable", DURABLE, REPLICATED, SLOW_SYNCS), ("cache", CACHED, CACHES, {}))
+    storages = (
+        ("durable", DURABLE, REPLICATED, SLOW_SYNCS),
+        ("slow_writes", "proxy + 3 replicas, each write to the disk 2 ms slower", REPLICATED, {"preload": "slow_write"}),
+        ("cache", CACHED, CACHES, {}),
+    )
     beside = [
         Group(beside_redis(kinds), functools.partial(open_running, kinds=kinds, program=name, **options), [row], rounds_max=3)
         for storage, where, kinds, options in storages

@@ -14,6 +14,7 @@ import rows_crowds
 import rows_documents
 import rows_durable
 import rows_handshakes
+import rows_heavy
 import rows_hits
 import rows_memory
 import rows_messages
@@ -36,7 +37,7 @@ FINISHED = object()
 def all_groups():
     kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_hits, rows_handshakes)
     kinds += (rows_documents, rows_mixed, rows_across, rows_crowds, rows_surge, rows_programs, rows_backup, rows_transfer, rows_resize, rows_durable)
-    kinds += (rows_choices,)
+    kinds += (rows_heavy, rows_choices)
     return [group for kind in kinds for group in kind.groups()]
 
 

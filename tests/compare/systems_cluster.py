@@ -101,6 +101,21 @@ class SingleBefore(Before, Single):
     pass
 
 
+class SingleCache(Caches):
+    """One cache and its proxy in one process."""
+
+    def start(self):
+        port, servers = workspace.free_port(), self.folder / "servers.json"
+        servers.write_text(json.dumps({"servers": [{"name": "a", "replicas": [f"127.0.0.1:{port}"]}]}))
+        own = ("--name", "a", "--log-level", "warn", "--proxy", f"127.0.0.1:{self.port}", "--servers", servers)
+        self.launch("single", self.dataserver(port, *own), self.port)
+        self.wait_serving()
+
+
+class SingleCacheBefore(Before, SingleCache):
+    pass
+
+
 def synced_log(shards):
     """The flags of a Redis that syncs each write. Between two compactions, it may write as much log as so many of Ringhold's shards
     together. Its default is 64 MB."""
