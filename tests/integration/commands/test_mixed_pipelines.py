@@ -56,6 +56,20 @@ def cost_few_commits(is_direct):
                 expect_limit(1 <= fewest <= 2, f"{name}: {fewest} commits")
 
 
+@case(timeout=60)
+def writes_around_reads_take_one_commit():
+    """This is the form of ioredis's automatic pipelines. The proxy learns it from the first one."""
+    commands = [*[("EVAL", SCRIPT, 1, "n")] * 5, *[("GET", "n")] * 5, *[("INCR", "n")] * 5]
+    with ReplicatedCluster(1, 1) as cluster, cluster.proxy.connect() as connection:
+        assert connection.command("SELECT", 1) == "OK"
+        leader, commits = cluster.leader(), []
+        for start in range(0, 200, 10):
+            before = log_syncs(leader)
+            assert exchange(connection, commands) == [*range(start + 1, start + 6), *[b"%d" % (start + 5)] * 5, *range(start + 6, start + 11)]
+            commits.append(log_syncs(leader) - before)
+        expect_limit(commits.count(1) >= 10, commits)
+
+
 @case(timeout=60, variants={"read": "EXISTS", "write_that_changes_nothing": "DEL"})
 def keep_their_order_across_the_keys_of_one_shard(look):
     """Each of two clients sets its own key and then looks at the other's. At least one of them must find it."""

@@ -110,6 +110,7 @@ TEST_CASE("undo: of three batches ahead, the next leader commits some, and the o
         one->store.expire_slice(one->state.log_time(), SIZE_MAX);
       CHECK(shard.agree());
       CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+      shard.stamps = false;
       CHECK(shard.apply_one({"PTTL", "soon"}) == (committed == 0 ? ":99\r\n" : ":-2\r\n"));
     }
   }
