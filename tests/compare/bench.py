@@ -43,6 +43,7 @@ class Bench:
     before: Path = None  # programs of another build of Ringhold
     replays: bool = False  # replay.cpp takes the place of redis-benchmark
     choices: bool = False  # this is a run of --choices
+    programs: bool = False  # this is a run of --programs
     round_seconds: float = ROUND_SECONDS
     checked: dict = field(default_factory=dict)  # system → what it is, once its TLS has been found to be the agreed one
     _tools: dict = field(default_factory=dict)
@@ -62,6 +63,7 @@ class Bench:
             "rounds": self.rounds,
             "quick": self.quick,
             "choices": self.choices,
+            "programs": self.programs,
             "round_seconds": self.round_seconds,
             "connections": self.connections,
             "tls": "TLSv1.3",

@@ -1,7 +1,8 @@
-"""The figures that the manual quotes. They come from two runs: --choices and --manual measure the rows that their tables name, and
---pages writes the tables of one run.
+"""The figures that the manual quotes. They come from three runs: --programs, --choices and --manual measure the rows that their tables
+name, and --pages writes the tables of one run.
 
-Every ratio but a hit ratio is Ringhold's cost divided by the other system's. A table of CPU time also shows requests a second and p99."""
+Programs are compared by their rates. Every other ratio but a hit ratio is Ringhold's cost divided by the other system's.
+A table of CPU time also shows requests a second and p99."""
 
 from dataclasses import dataclass
 
@@ -12,7 +13,7 @@ TWEMPROXY = ("haproxy+nutcracker+redis",)
 CLUSTER = ("redis-cluster",)
 NAMES = {"redis": "Redis", "valkey": "Valkey", TWEMPROXY[0]: "twemproxy", CLUSTER[0]: "Redis Cluster"}
 # Factor and unit for each metric other than CPU time.
-UNITS = {"p50_ms": (1, " ms"), "rss_per_key": (1, " B"), "bytes_per_connection": (1 / 1024, " KB")}
+UNITS = {"cpu_us": (1, " µs"), "p50_ms": (1, " ms"), "rss_per_key": (1, " B"), "bytes_per_connection": (1 / 1024, " KB")}
 
 
 @dataclass(frozen=True)
@@ -35,7 +36,7 @@ class Table:
 class Run:
     option: str  # that measures it
     tables: dict  # by the name that a page gives them
-    chart: str
+    chart: str = ""
 
 
 def loads(row):
@@ -102,7 +103,6 @@ CHOICE_TABLES = {
     "single latency": latencies(BOTH, ("GET", "single.lone_get"), ("SET", "single.lone_set")),
     "proxied caches": Table("cluster/up --cache", loads("choice.caches.{}.d{}"), TWEMPROXY, True, BESIDE_TWEMPROXY),
     "proxied durable": Table("cluster/up", loads("choice.shards.{}.d{}")[2:], TWEMPROXY, True, BESIDE_TWEMPROXY),
-    "proxied latency": latencies(TWEMPROXY, ("GET, caches", "caches.lone_get"), ("SET, durable", "shards.lone_set")),
     "proxied transaction": Table("cluster/up", (Line(TRANSACTION, "choice.shards.multi"),), REDIS, True, " ÷ one Redis"),
     "replicated": Table(
         "cluster/up --replicas 3",
@@ -111,7 +111,6 @@ CHOICE_TABLES = {
         True,
         " ÷ Redis Cluster",
     ),
-    "replicated latency": latencies(CLUSTER, ("GET", "replicated.lone_get"), ("SET", "replicated.lone_set")),
     "slow disk": latencies(
         REDIS,
         ("`RPOP` of an empty list", "slow.empty_pop"),
@@ -125,14 +124,31 @@ CHOICE_TABLES = {
 }
 CHOICES = Run("--choices", CHOICE_TABLES, "docs/images/choices.svg")
 
-# The README's table of the choices: the row, its label, what Ringhold runs as, and its rival. At most five, and one that Ringhold loses.
-CHOICE_HEADLINES = (
-    ("choice.single.set.d1", "SET", "one process", "one Redis"),
-    ("choice.caches.get.d1", "GET", "three caches and a proxy", "three Redis behind twemproxy and haproxy"),
-    ("choice.replicated.waitaof", "SET; both sides wait for a replica", "three shards of three replicas", "Redis Cluster with `WAITAOF`"),
-    ("choice.replicated.set.d1", "SET; only Ringhold waits for a replica", "three shards of three replicas", "Redis Cluster"),
+PROGRAM_LABELS = {
+    "django": "Django's cache and sessions",
+    "rq": "RQ's jobs",
+    "sidekiq": "Sidekiq's jobs",
+    "bank": "transfers of a bank, by a script",
+    "bullmq": "BullMQ's jobs",
+    "celery": "Celery's tasks with results",
+    "laravel": "Laravel's cache, one client",
+    "ioredis": "ioredis with automatic pipelining",
+}
+
+
+def programs(title, storage):
+    return Table(title, tuple(Line(label, f"programs.{storage}.{name}", "requests_per_s") for name, label in PROGRAM_LABELS.items()))
+
+
+# In this run, redis-benchmark loads the plain rows.
+BY_BENCHMARK = Table("CPU time of a command, with `redis-benchmark -P 16`", tuple(Line(name.upper(), f"cluster.{name}.d16.v64") for name in ("get", "set")))
+PROGRAMS = Run(
+    "--programs", {"programs": programs("slow syncs", "durable"), "slow writes": programs("slow writes", "slow_writes"), "benchmark": BY_BENCHMARK}
 )
+# The programs in the README's table. At most five, and one that Ringhold loses.
+HEADLINES = ("django", "sidekiq", "bullmq", "ioredis")
+RUNS = {"programs": PROGRAMS, "choices": CHOICES}
 
 
 def run_of(document):
-    return CHOICES if document["settings"].get("choices") else DETAILS
+    return next((run for name, run in RUNS.items() if document["settings"].get(name)), DETAILS)

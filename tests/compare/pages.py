@@ -1,7 +1,7 @@
 """Writes the manual's tables and chart from the document of one run (--pages).
 
 A page holds each table between `<!-- table NAME -->` and `<!-- /table -->`; all around it is written by hand. The tables of
-the manual's other run are left alone."""
+the manual's other runs are left alone."""
 
 import math
 import re
@@ -24,7 +24,9 @@ def write(root, document):
     run = manual.run_of(document)
     made = tables(document, run)
     texts = {page: BLOCK.sub(lambda block: block[1] + made[block[2]] + block[3] if block[2] in made else block[0], (root / page).read_text()) for page in PAGES}
-    for name, text in {**texts, run.chart: chart.draw(document, run)}.items():
+    if run.chart:
+        texts[run.chart] = chart.draw(document, run)
+    for name, text in texts.items():
         (root / name).write_text(text)
 
 
@@ -36,13 +38,16 @@ def tables(document, run):
                 raise ValueError(f"the run has no figure of {absent[0]} in {line.row}; measure with {run.option}")
             if any(len(rows[line.row][name]["metrics"][line.metric]["rounds"]) < manual.ROUNDS_MIN for name in (OURS, *table.peers)):
                 raise ValueError(f"the manual needs at least {manual.ROUNDS_MIN} rounds, and {line.row} has fewer")
-            if line.metric == "cpu_us" and "load_share" not in rows[line.row][OURS]["metrics"]:
+            if line.metric == "cpu_us" and run is not manual.PROGRAMS and "load_share" not in rows[line.row][OURS]["metrics"]:
                 raise ValueError(f"the throughput and p99 of {line.row} include handshakes; measure with --manual")
+    if run is manual.PROGRAMS:
+        facts = circumstances(document, "Ringhold of that day")
+        return {"programs": programs(rows), "headlines": headlines(rows), "benchmark": figures(manual.BY_BENCHMARK, rows), "run of the programs": facts}
     forms = {"cpu_us": speeds, "hit_share": hit_ratios}
     made = {name: forms.get(table.lines[0].metric, figures)(table, rows) for name, table in run.tables.items()}
     if run is manual.CHOICES:
         facts = circumstances(document, "Ringhold of that day", rounds_of_choices(rows, document))
-        return {**made, "choices": choices(rows, document["settings"]), "run of the choices": facts}
+        return {**made, "run of the choices": facts}
     # This run is renewed less often, so it names its release.
     facts = circumstances(document, f"Ringhold {document['systems'][OURS]['programs'][0]['version']} as of that day")
     return {**made, "run": facts}
@@ -82,22 +87,23 @@ def speeds(table, rows):
     return markdown(head, body)
 
 
-def choices(rows, settings):
-    rivals = {line.row: table.peers[0] for table in manual.CHOICES.tables.values() for line in table.lines}
-    head = [f"{settings['connections']} clients, TLS", "Ringhold as", "requests/s", "rival", "requests/s"]
-    body = []
-    for row, label, ours, rival in manual.CHOICE_HEADLINES:
-        body.append([label, ours, round_rate(rows[row][OURS]["metrics"]), rival, round_rate(rows[row][rivals[row]]["metrics"])])
-    text = markdown(head, body)
-    bound = " ≥ means that the clients' core was full." if "≥" in text else ""
-    return (
-        f"{text}\nHigher is better. These are medians of {settings['rounds']} rounds. "
-        f"Both sides sync every SET to disk.\nRinghold's processes together have one CPU core, and so have the rival's.{bound}\n"
+def programs(rows):
+    """One line for each program, with the rates under the first model of a slow disk, and the ratios under both."""
+    first, second = (manual.PROGRAMS.tables[name] for name in ("programs", "slow writes"))
+    head = ["requests/s", "Ringhold", "Redis", *(f"Ringhold ÷ Redis, {table.title}" for table in (first, second))]
+    return markdown(
+        head, [[line.label, *rates(rows, line), ratio(rows, line, "redis"), ratio(rows, other, "redis")] for line, other in zip(first.lines, second.lines)]
     )
 
 
-def round_rate(metrics):
-    return at_least(metrics) + f"{float(format(metrics['ops_per_s']['median'], '.2g')):,.0f}"
+def headlines(rows):
+    lines = [line for line in manual.PROGRAMS.tables["programs"].lines if line.row.rpartition(".")[2] in manual.HEADLINES]
+    body = [[line.label, *rates(rows, line), rounded(cost_ratio(rows[line.row], "redis", line.metric)["median"], 2)] for line in lines]
+    return markdown(["requests/s; higher is better", "Ringhold", "Redis", "Ringhold ÷ Redis"], body)
+
+
+def rates(rows, line):
+    return [rounded(rows[line.row][name]["metrics"][line.metric]["median"], 2) for name in (OURS, "redis")]
 
 
 def rounds_of_choices(rows, document):
@@ -125,7 +131,7 @@ def with_range(values, factor=1):
 def circumstances(document, ours, more=()):
     machine, systems = document["machine"], document["systems"]
     said = [f"{ours} with {systems[OURS]['tls_library']}"]
-    said += [f"{manual.NAMES[name]} {systems[name]['programs'][0]['version']} with {systems[name]['tls_library']}" for name in manual.BOTH]
+    said += [f"{manual.NAMES[name]} {systems[name]['programs'][0]['version']} with {systems[name]['tls_library']}" for name in manual.BOTH if name in systems]
     if proxied := systems.get(manual.TWEMPROXY[0]):
         versions = {program["name"]: program["version"] for program in proxied["programs"]}
         said += [f"twemproxy {versions['nutcracker']}", f"haproxy {versions['haproxy']} with {proxied['tls_library']}"]

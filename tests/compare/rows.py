@@ -38,6 +38,7 @@ METRICS = {
     "front_cpu_us": Metric("of it, proxies", 2),
     "core_us": Metric("whole core µs/op", 2),
     "commits": Metric("commits/pipeline", 1),
+    "syncs_per_s": Metric("syncs/s of a replica", 0),
     "compactions": Metric("compactions", 0),
     "io_calls": Metric("reads+writes/op", 2),
     "quiet_io_calls": Metric("reads+writes/op without", 2),

@@ -62,6 +62,7 @@ def beside_whole(bench, system, program, kind=None):
 def at_peak(bench, target):
     system, program = target
     errors = program.take_tally().errors
+    syncs = system.commits()
     with measure.usage_of(system) as usage:
         program.rate = PEAK
         time.sleep(0.2 if bench.quick else SECONDS)
@@ -70,4 +71,7 @@ def at_peak(bench, target):
     if errors or tally.errors:
         raise Failed(f"{program.name} got an error: {(errors or tally.errors)[0]}")
     cpu_us = usage.cpu_ns / 1000 / len(tally.waits)
-    return {"requests_per_s": tally.rate(), "cpu_us": cpu_us, "p50_ms": tally.wait_ms(0.5), "p99_ms": tally.wait_ms(0.99)}
+    sample = {"requests_per_s": tally.rate(), "cpu_us": cpu_us, "p50_ms": tally.wait_ms(0.5), "p99_ms": tally.wait_ms(0.99)}
+    if syncs:
+        sample["syncs_per_s"] = max(after - before for before, after in zip(syncs, system.commits())) / tally.seconds
+    return sample

@@ -109,9 +109,10 @@ def a_large_document_with_the_installed_benchmark():
 
 @case(alone=True)
 def rows_of_the_manual():
-    """--manual and --choices measure what the runs behind the pages have: each row once, with its own peers."""
+    """--programs, --choices and --manual measure what the runs behind the pages have: each row once, with its own peers."""
     for document in (json.loads(path.read_text()) for path in RUNS):
-        lines = compare("--choices" if document["settings"].get("choices") else "--manual", "--list").stdout.splitlines()
+        option = next((name for name in ("programs", "choices") if document["settings"].get(name)), "manual")
+        lines = compare(f"--{option}", "--list").stdout.splitlines()
         systems = {line.split()[0]: set(line[line.rindex("(") + 1 : -1].split(", ")) for line in lines}
         assert len(systems) == len(lines), lines
         assert systems == {row["name"]: set(row["systems"]) for row in document["rows"]}, systems
@@ -135,7 +136,7 @@ def the_pages_show_the_recorded_runs():
         result = compare("--from", path, "--pages", copy)
         assert result.returncode == 0, result
     charts = [path.relative_to(copy) for path in copy.glob("docs/images/*.svg")]
-    assert len(charts) == len(RUNS), charts
+    assert len(charts) == len(RUNS) - 1, charts  # the programs have none
     for name in (*pages, *charts):
         assert (copy / name).read_text() == (workspace.ROOT / name).read_text(), f"{name}: run tests/compare/run --from FILE --pages . for {RUNS}"
 
