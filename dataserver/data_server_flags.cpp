@@ -111,9 +111,6 @@ void declare(CommandLine& line, DataServerFlags& flags) {
   line.duration("election-timeout", flags.election_timeout,
                 "Start an election when the leader has been silent for between this long and twice this "
                 "long; raise it for slow networks");
-  line.number(
-      "log-writes", flags.log_writes_max, {1, limits::kLogWritesMax},
-      "How many writes of the log may be in flight on a slow disk; lower it if the disk allows few IOPS");
   line.text("backup", flags.backup,
             "The file that a cache saves its keys to, and loads them from at the start (default: "
             "cache-HOST-PORT.rh in the working directory)",
@@ -236,7 +233,6 @@ DataServerOptions data_server_options_from(const DataServerFlags& flags,
   options.join = flags.join;
   options.bootstrap = flags.bootstrap;
   options.reads = flags.reads;
-  options.log_writes_max = flags.log_writes_max;
   options.election_timeout = flags.election_timeout;
   options.backup_file = flags.backup;
   options.backup_interval = *parse_duration(flags.backup_interval);

@@ -33,7 +33,6 @@ struct DataServerFlags : ServerFlags {
   std::string force_new_group;
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  std::uint32_t log_writes_max = limits::kLogWritesMax;
   std::string backup;
   bool no_backup = false;
   std::string backup_interval = "300s";

@@ -272,7 +272,7 @@ Result<void> check_use(const CommandLine& line, const Flags& flags) {
       "name value-bytes-max max-memory memory-shared-by script-memory tenant-script-time-limit machine zone "
       "eviction data-dir backup no-backup";
   constexpr std::string_view kOfDurableShards =
-      "leader-zones archive-log-max keep-flushed join reads election-timeout log-writes";
+      "leader-zones archive-log-max keep-flushed join reads election-timeout";
   const bool serves = flags.check_backup.empty();
   const bool is_durable = !flags.data_dir.empty();
   const bool has_backup = !flags.backup.empty();

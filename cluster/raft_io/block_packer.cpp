@@ -19,16 +19,10 @@ constexpr std::uint64_t block_of(std::uint64_t offset) {
 
 }  // namespace
 
-Records padding_record() {
-  Records records;
-  records.add(CommitRecord{});
-  return records;
-}
-
 BlockWrite BlockPacker::pack(const std::vector<std::string_view>& records, WritePlace& place,
-                             std::uint64_t segment_bytes, bool is_padded) {
+                             std::uint64_t segment_bytes) {
   const std::uint64_t at = std::uint64_t{place.sector} * kSectorBytes;
-  INVARIANT(at == end_ || at == block_of(at));
+  INVARIANT(at == end_);
   std::size_t bytes = 0;
   for (const std::string_view piece : records) bytes += piece.size();
   const std::uint64_t end = at + sectors_for(bytes) * kSectorBytes;
@@ -39,17 +33,10 @@ BlockWrite BlockPacker::pack(const std::vector<std::string_view>& records, Write
   const auto whole = static_cast<std::size_t>(blocks_end - first);
   make_room(kept, whole);
   begin_ = first;
+  end_ = end;
   char* const memory = memory_->data();
   pack_write(records, place, memory + kept);
-  end_ = end;
-  if (is_padded) {
-    const Records padding = padding_record();
-    std::vector<std::string_view> pieces;
-    padding.list_pieces(pieces);
-    for (; end_ + kSectorBytes <= blocks_end; end_ += kSectorBytes)
-      pack_write(pieces, place, memory + (end_ - first));
-  }
-  std::memset(memory + (end_ - first), 0, static_cast<std::size_t>(blocks_end - end_));
+  std::memset(memory + (end - first), 0, static_cast<std::size_t>(blocks_end - end));
   return {first, SharedBytes(memory_, {memory, whole})};
 }
 

@@ -318,8 +318,6 @@ void Driver::note_disk() {
 void Driver::on_persisted(std::uint64_t number) {
   persisted_ = number;
   if (asked_disk_at_) snapshots_.disk_share().record_log_write(*asked_disk_at_);
-  // Padding takes disk space too, so it brings the next snapshot nearer.
-  log_bytes_ += log_->padding_bytes() - std::exchange(counted_padding_bytes_, log_->padding_bytes());
   if (log_->bytes_written() - room_.measured_at_bytes >= limits::kDiskStepBytes) measure_room();
   asked_disk_at_.reset();
   if (persisted_ < asked_) asked_disk_at_ = world_.clock.listening_time();

@@ -302,8 +302,6 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // driver_room.cpp
   bool is_disk_full() const { return room_.own != raft::DiskRoom::kEnough; }
   void measure_room();
-  // Returns true if the log that is kept for backups takes a good part of its limit.
-  bool is_archive_behind() const;
   void judge_shard_room();
   void add_room(raft::Message& message) const;
   void free_disk();
@@ -390,8 +388,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::size_t held_bytes_ = 0;
   // The last entry in the state while it is rebuilt; nullopt: all applied entries.
   std::optional<raft::LogIndex> rebuilt_to_;
-  std::uint64_t log_bytes_ = 0;  // written since the last snapshot was begun
-  std::uint64_t counted_padding_bytes_ = 0;
+  std::uint64_t log_bytes_ = 0;                   // written since the last snapshot was begun
   std::optional<std::uint64_t> postponed_bytes_;  // that postpone_snapshot() has taken from it
   ReplayBudget replay_;
   MonoTime save_began_;

@@ -46,12 +46,6 @@ std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   return std::nullopt;
 }
 
-bool Driver::is_archive_behind() const {
-  constexpr std::uint64_t kShare = 8;
-  const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
-  return stored && log_->bytes_from(stored->next()) > options_.archive_log_bytes_max / kShare;
-}
-
 // This also drops the log that was kept for followers.
 void Driver::drop_archived_log() {
   if (core_ == nullptr || faulty_ || installing_) return;

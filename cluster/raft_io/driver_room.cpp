@@ -12,7 +12,6 @@ void Driver::look_after_room() {
   if (core_ == nullptr || faulty_) return;
   measure_room();
   judge_shard_room();
-  log_->allow_overlap(!is_disk_tight() && !is_archive_behind());
   // Take the snapshot even if the disk does not look full. The preallocated log segment was shrunk to make
   // space for this snapshot, which may hide that the disk is full.
   if (std::exchange(room_.has_lent, false) && !is_outvoted()) take_snapshot();

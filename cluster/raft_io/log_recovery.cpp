@@ -107,8 +107,7 @@ Result<void> LogRecovery::read_finished(const Part& part, const SegmentHeader& n
     if (sector->kind != Kind::kValid) return damage_at(part, sector->number, what_is(sector->kind));
     if (auto taken = take(part, *sector); !taken.ok()) return taken;
   }
-  add_boundary();
-  settle(sectors_read_);
+  settle();
   const std::uint32_t last = sectors_read_ == 0 ? 0 : sectors_read_ - 1;
   if (!write_ended_) return damage_at(part, last, "the segment ends in the middle of a write");
   if (checksum_ != next.checksum_before)
@@ -130,8 +129,7 @@ Result<void> LogRecovery::read_last(const Part& part) {
     }
     if (auto taken = take(part, *sector); !taken.ok()) return taken;
   }
-  add_boundary();
-  settle(synced_);
+  if (synced_ >= sectors_read_) settle();
   found_.valid_bytes = std::uint64_t{sectors_read_} * kSectorBytes;
   return {};
 }
@@ -164,8 +162,7 @@ Result<void> LogRecovery::take(const Part& part, const Sector& sector) {
   if (sector.head.first_of_write) {
     parser_.clear();
     place_ = place_of(sector.number);
-    if (sector.number > 0) add_boundary();
-    settle(sector.head.synced);
+    if (sector.number > 0 && sector.head.synced >= sector.number) settle();
   }
   synced_ = std::max(synced_, sector.head.synced);
   checksum_ = sector.head.checksum;
@@ -212,31 +209,13 @@ Result<void> LogRecovery::take_records(const Part& part, std::uint32_t sector) {
   }
 }
 
-void LogRecovery::add_boundary() {
-  const LogEnd end{found_.segments.back().number, sectors_read_, checksum_, builder_.log().last(),
-                   builder_.commit()};
-  boundaries_.push_back({end, found_.carried.size(), found_.carried_entries.size()});
-}
-
-void LogRecovery::settle(std::uint32_t sectors) {
-  std::optional<Boundary> durable;
-  for (; !boundaries_.empty() && boundaries_.front().end.sectors <= sectors; boundaries_.pop_front())
-    durable = boundaries_.front();
-  if (!durable) return;
-  found_.end = durable->end;
-  found_.segments.back().used = std::uint64_t{durable->end.sectors} * kSectorBytes;
-  if (broken("only-last-write-carried") && !boundaries_.empty()) {
-    durable = boundaries_.back();
-    boundaries_.clear();
-  }
-  found_.carried.erase(0, durable->carried_bytes);
-  std::vector<EntryAt>& entries = found_.carried_entries;
-  entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(durable->carried_entries));
-  for (EntryAt& entry : entries) entry.offset -= durable->carried_bytes;
-  for (Boundary& later : boundaries_) {
-    later.carried_bytes -= durable->carried_bytes;
-    later.carried_entries -= durable->carried_entries;
-  }
+// All that was read so far is durable.
+void LogRecovery::settle() {
+  found_.end = {found_.segments.back().number, sectors_read_, checksum_, builder_.log().last(),
+                builder_.commit()};
+  found_.segments.back().used = std::uint64_t{sectors_read_} * kSectorBytes;
+  found_.carried.clear();
+  found_.carried_entries.clear();
 }
 
 }  // namespace ringhold::raft_io

@@ -1,17 +1,16 @@
 // LogRecovery: reads a replica's log when it starts, and tells a write that was torn by a crash from damage.
-// Blocks. It needs memory for the uncommitted entries and the writes that were in flight together.
+// Blocks. It needs memory for the uncommitted entries and one write.
 //
 // An invalid sector in the last segment belongs to a torn write if it is blank and no valid sector says that
 // it had been synced: it is cut off with all after it. Any other invalid sector before the end of its
 // segment, as given by the next segment's header, is damage.
 //
-// If only the process was killed, the last writes may exist only in the kernel's page cache, even after a
-// failed sync. So a write counts as durable only if a sector says that it was synced. The others are carried
-// over: written again at the beginning of the next segment, whose header says that this one ends before them.
+// If only the process was killed, the last write may exist only in the kernel's page cache, even after a
+// failed sync, so it does not count as durable. It is carried over: written again at the beginning of the
+// next segment, whose header says that this segment ends before it.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <string>
 #include <utility>
@@ -78,13 +77,6 @@ class LogRecovery {
     std::optional<SegmentHeader> header;
   };
 
-  // A place between two writes, and how much of `found_.carried` and `found_.carried_entries` precedes it.
-  struct Boundary {
-    LogEnd end;
-    std::size_t carried_bytes = 0;
-    std::size_t carried_entries = 0;
-  };
-
   Result<std::vector<Part>> find_segments();
   Error missing(std::uint32_t segment) const;
   Result<void> read_finished(const Part& part, const SegmentHeader& next);
@@ -92,9 +84,7 @@ class LogRecovery {
   Result<void> check_torn(const Part& part, SegmentReader& reader, const Sector& bad);
   Result<void> take(const Part& part, const Sector& sector);
   Result<void> take_records(const Part& part, std::uint32_t sector);
-  void add_boundary();
-  // Moves the durable end to the last boundary within the first `sectors` of the segment.
-  void settle(std::uint32_t sectors);
+  void settle();
   Error damage_at(const Part& part, std::uint32_t sector, std::string_view what) const;
 
   Disk& disk_;
@@ -103,12 +93,11 @@ class LogRecovery {
   RecoveredLog found_;
   std::uint32_t first_read_ = 0;  // the segment
   RecordParser parser_;
-  std::deque<Boundary> boundaries_;  // behind the durable end, ascending
-  StreamPlace place_ = 0;            // of the next record
-  std::uint32_t sectors_read_ = 0;   // of this segment
-  std::uint64_t checksum_ = 0;       // of the last of them
-  std::uint32_t synced_ = 0;         // as its valid sectors say
-  bool write_ended_ = true;          // the last sector was the last of a write
+  StreamPlace place_ = 0;           // of the next record
+  std::uint32_t sectors_read_ = 0;  // of this segment
+  std::uint64_t checksum_ = 0;      // of the last of them
+  std::uint32_t synced_ = 0;        // as its valid sectors say
+  bool write_ended_ = true;         // the last sector was the last of a write
 };
 
 // The numbers of the segments in the directory, ascending.

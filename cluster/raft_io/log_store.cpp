@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cluster/raft_io/file_names.h"
-#include "common/base/bug.h"
 #include "common/base/check.h"
 
 namespace ringhold::raft_io {
@@ -15,8 +14,6 @@ namespace {
 
 // The identity's file, roughly.
 constexpr std::uint64_t kIdentityBytes = 100;
-// After a pause of this length, overlapping writes get a witness: see write_witness().
-constexpr std::chrono::milliseconds kWitnessPause{20};
 
 }  // namespace
 
@@ -34,11 +31,9 @@ LogStore::LogStore(const World& world, std::string directory, Identity identity,
               [this](const std::string& why) { trouble(why); }),
       reader_(world, directory_, index_, [this](const std::string& text) { callbacks_.on_damage(text); }),
       chores_(world, directory_, options.retry_pause),
-      witness_timer_(world.scheduler.make_timer([this] { write_witness(); })),
       retry_timer_(world.scheduler.make_timer([this] { std::exchange(retried_, nullptr)(); })) {}
 
 void LogStore::persist(raft::Persist request) {
-  if (!flights_.empty() && !request.entries.empty()) pace_.record_contention(world_.clock.turn_time());
   queue_.emplace_back(std::move(request));
   begin_later();
 }
@@ -103,11 +98,11 @@ raft::LogIndex LogStore::after_finished_segments() const {
   return last.next();
 }
 
-// --- requests, in batches ---
+// --- requests, one batch after the other ---
 
 // At the end of this turn: all that it asks for is one write.
 void LogStore::begin_later() {
-  if (busy_ || begins_later_ || (!flights_.empty() && !writer_.can_begin())) return;
+  if (busy_ || begins_later_) return;
   begins_later_ = true;
   world_.scheduler.defer(guard_.wrap([this] {
     begins_later_ = false;
@@ -116,31 +111,19 @@ void LogStore::begin_later() {
 }
 
 void LogStore::begin() {
-  while (!busy_ && !queue_.empty() && (flights_.empty() || may_overlap()))
-    std::holds_alternative<ResetRequest>(queue_.front()) ? begin_reset() : begin_batch();
-}
-
-// Votes, resets and new segments wait until nothing is in flight.
-bool LogStore::may_overlap() const {
-  const auto is_plain = [](const Request& request) {
-    const auto* persist = std::get_if<raft::Persist>(&request);
-    return persist != nullptr && !persist->vote;
-  };
-  return writer_.can_begin() && std::ranges::all_of(queue_, is_plain) &&
-         record_bytes_max(std::get<raft::Persist>(queue_.front())) <= writer_.room();
+  if (busy_ || queue_.empty()) return;
+  busy_ = true;
+  if (std::holds_alternative<ResetRequest>(queue_.front())) return begin_reset();
+  begin_batch();
 }
 
 void LogStore::begin_batch() {
   std::size_t room = writer_.room();
   if (record_bytes_max(std::get<raft::Persist>(queue_.front())) > room) room = writer_.fresh_room();
-  Batch batch = take_batch(queue_, std::min(room, options_.write_bytes_max), tail_);
-  if (!batch.vote) return write_batch(std::move(batch));
-  vote_ = *batch.vote;
-  busy_ = true;
-  save_vote([this, batch = std::move(batch)] {
-    busy_ = false;
-    write_batch(batch);
-  });
+  batch_ = take_batch(queue_, std::min(room, options_.write_bytes_max), tail_);
+  if (!batch_.vote) return write_records();
+  vote_ = *batch_.vote;
+  save_vote([this] { write_records(); });
 }
 
 void LogStore::save_vote(std::function<void()> next) {
@@ -161,57 +144,28 @@ void LogStore::save_segment(std::function<void()> next) {
   save_vote(std::move(next));
 }
 
-void LogStore::write_batch(Batch batch) {
-  Flight& flight =
-      flights_.emplace_back(Flight{batch.number, std::move(batch.entries), batch.records.empty()});
-  if (flight.is_written) return report_flights();
-  const MonoTime now = world_.clock.turn_time();
-  LogWrite write{std::move(batch.records), std::nullopt, batch.before.last, batch.before.commit};
-  if (is_overlap_allowed_ && pace_.should_overlap(now)) write.in_flight_max = options_.writes_max;
-  writer_.write(std::move(write), [this, &flight, now](const Written& written) {
-    pace_.record_write(now, world_.clock.turn_time());
-    batch_written(flight, written);
-  });
+void LogStore::write_records() {
+  if (batch_.records.empty()) return batch_done();
+  LogWrite write{std::move(batch_.records), std::nullopt, batch_.before.last, batch_.before.commit};
+  writer_.write(std::move(write), [this](const Written& written) { batch_written(written); });
 }
 
-void LogStore::batch_written(Flight& flight, const Written& written) {
+void LogStore::batch_written(const Written& written) {
   note_segment(written);
-  note_entries(flight.entries, written);
+  note_entries(batch_.entries, written);
   ++figures_.writes;
-  figures_.entries += flight.entries.size();
-  flight.is_written = true;
-  if (!busy_) report_flights();
+  figures_.entries += batch_.entries.size();
+  save_segment([this] { batch_done(); });
 }
 
-void LogStore::report_flights() {
-  if (!flights_.front().is_written) return;
-  if (segments_.back().number != segment_in_vote_) {
-    busy_ = true;
-    return save_vote([this] {
-      busy_ = false;
-      report_flights();
-    });
-  }
-  std::uint64_t number = 0;
-  for (; !flights_.empty() && flights_.front().is_written; flights_.pop_front())
-    number = std::max(number, flights_.front().number);
-  if (broken("write-in-flight-reported") && !flights_.empty())
-    number = std::max(number, std::exchange(flights_.front().number, 0));
-  if (flights_.empty() && writer_.has_unwitnessed_write()) witness_timer_->start(kWitnessPause);
-  if (!writer_.has_failed_write()) works();
-  if (number != 0) callbacks_.on_persisted(number);
+void LogStore::batch_done() {
+  works();
+  busy_ = false;
+  callbacks_.on_persisted(batch_.number);
   begin();
 }
 
-// Zeros in a synced write are known to be damage only if a later write says that it was synced. Writes that
-// overlapped cannot say so of each other, so one more write follows them.
-void LogStore::write_witness() {
-  if (busy_ || !flights_.empty() || !writer_.has_unwitnessed_write()) return;
-  write_batch({.records = padding_record(), .before = tail_});
-}
-
 void LogStore::begin_reset() {
-  busy_ = true;
   const auto request = std::get<ResetRequest>(std::move(queue_.front()));
   queue_.pop_front();
   const raft::Position last = request.snapshot.position;

@@ -6,7 +6,7 @@
 //   spare.wal             the next segment, made ahead of time            spare_segment.h
 //
 // One per replica, on its loop. Requests become durable in the order in which they were made; those that
-// arrive while no further write may begin (write_pace.h) go into the next one. Requests never fail: while the disk is full or broken they wait
+// arrive during a write go into the next one. Requests never fail: while the disk is full or broken they wait
 // (on_stalled) and are tried again until it works (on_works).
 //
 // If the store is destroyed during an operation, no callback follows; the operation may or may not have taken
@@ -32,7 +32,6 @@
 #include "cluster/raft_io/log_recovery.h"
 #include "cluster/raft_io/segment_writer.h"
 #include "cluster/raft_io/vote_file.h"
-#include "cluster/raft_io/write_pace.h"
 #include "common/base/limits.h"
 #include "common/reactor/world.h"
 
@@ -46,8 +45,6 @@ struct LogOptions {
   std::chrono::microseconds retry_pause = limits::kLogRetryPause;
   // On a full disk, segments are halved down to this size, which still holds 512 writes.
   std::uint64_t segment_bytes_min = 256 * limits::kKiB;
-  // The most writes in flight on a slow disk.
-  std::size_t writes_max = limits::kLogWritesMax;
 };
 
 // Callbacks must not destroy the store.
@@ -108,9 +105,6 @@ class LogStore {
   std::optional<std::uint32_t> first_segment_from(raft::LogIndex index) const;
   LogFigures figures() const;
   std::uint64_t bytes_written() const { return writer_.bytes_written(); }
-  std::uint64_t padding_bytes() const { return writer_.padding_bytes(); }
-  // Writes that overlap are padded, so they must not overlap while disk space is scarce.
-  void allow_overlap(bool is_allowed) { is_overlap_allowed_ = is_allowed; }
   LogDiskUsage room() const;
   // Gives LogDiskUsage::lendable_bytes back to the file system, in the background.
   void lend_room() { writer_.halve_spare(); }
@@ -118,13 +112,6 @@ class LogStore {
   raft::LogIndex after_finished_segments() const;
 
  private:
-  // A batch that has been given to the disk, and has not been reported as persisted.
-  struct Flight {
-    std::uint64_t number = 0;  // of its last request; 0 if it has none
-    std::vector<EntryAt> entries;
-    bool is_written = false;
-  };
-
   // log_store_open.cpp
   void open_new(const raft::SnapshotMeta& newest, Opened done);
   void open_found(const raft::SnapshotMeta& newest, Apply apply, Opened done);
@@ -136,17 +123,13 @@ class LogStore {
 
   void begin_later();
   void begin();
-  // Returns true if the first request may be written while earlier ones are in flight.
-  bool may_overlap() const;
   void begin_batch();
   void begin_reset();
   void save_vote(std::function<void()> next);
   void save_segment(std::function<void()> next);
-  void write_batch(Batch batch);
-  void batch_written(Flight& flight, const Written& written);
-  // Reports the oldest flights as far as they are durable, and begins further writes.
-  void report_flights();
-  void write_witness();
+  void write_records();
+  void batch_written(const Written& written);
+  void batch_done();
   void cut_to_used(Segment& segment);
   void remove_before(std::uint32_t segment);
   void note_segment(const Written& written);
@@ -170,11 +153,8 @@ class LogStore {
   std::vector<Segment> segments_;  // ascending; the last one is being written
 
   std::deque<Request> queue_;
-  std::deque<Flight> flights_;  // oldest first
-  bool busy_ = false;           // The log is being opened or reset, or the vote file is being saved.
-  WritePace pace_;
-  bool is_overlap_allowed_ = true;
-  std::unique_ptr<Timer> witness_timer_;
+  Batch batch_;        // under way
+  bool busy_ = false;  // a request, or opening, is under way
   bool begins_later_ = false;
   LogTail tail_;
   raft::Vote vote_;

@@ -14,11 +14,11 @@
 //       23     1  version: 1
 //       24   488  a piece of the stream of records (record.h); behind what is used, zeros
 //
-// A write takes whole sectors and holds whole records, so a record never reaches into the next write. Its
-// sectors say how many were synced when it began, which is all before it unless earlier writes were still in
-// flight. The first write of a segment, which has its header in it, is synced before the file gets its name,
-// and says so of itself. So when the machine stops, what may be half there is the last few writes of the last
-// segment, and not its first.
+// A write takes whole sectors and holds whole records, so a record never reaches into the next write. Writes
+// follow each other, each synced before the next: so the sectors of a write say that all before it are
+// synced. The first write of a segment, which has its header in it, is synced before the file gets its name,
+// and says so of itself. So when the machine stops, what may be half there is one write at the end of the
+// last segment, and not its first.
 //
 // Each sector can be checked without its neighbours, and names the one before it: behind a sector that is
 // lost, others can still be told to be valid, and witness that it had been synced.

@@ -7,13 +7,14 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 
-#include "common/reactor/fastest_time.h"
+#include "common/reactor/clock.h"
 
 namespace ringhold::limits {
 
 // The most batches that a leader has executed and not yet committed. Each keeps its replies and what is needed
-// to roll it back. More would gain nothing, because the log has at most three writes in flight.
+// to roll it back. More would only wait for the disk.
 inline constexpr std::size_t kBatchesAheadMax = 3;
 
 }  // namespace ringhold::limits
@@ -22,7 +23,7 @@ namespace ringhold {
 
 class BatchPace {
  public:
-  void record_commit(MonoTime proposed_at, MonoTime now) { fastest_commit_.record(proposed_at, now); }
+  void record_commit(MonoTime proposed_at, MonoTime now);
   // Must be called for each batch that has to run ahead of the log, such as a batch with a script.
   void record_script(MonoTime now);
   // Returns true if another batch may be proposed. `in_flight` batches have not been applied yet, and the
@@ -33,9 +34,13 @@ class BatchPace {
   bool expects_script(MonoTime now) const { return now < expects_script_until_; }
 
  private:
-  bool are_commits_slow() const;
+  // Returns the duration of the fastest recent commit, or nullopt if that is too short for batches to overlap.
+  std::optional<MonoTime::duration> slow_commit_time() const;
 
-  FastestTime fastest_commit_;
+  // The duration of the fastest commit in the current measuring period, and in the previous period.
+  MonoTime::duration fastest_commit_ = MonoTime::duration::max();
+  MonoTime::duration previous_fastest_commit_ = MonoTime::duration::max();
+  MonoTime period_ends_at_{};
   MonoTime expects_script_until_{};
 };
 

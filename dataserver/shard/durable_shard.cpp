@@ -35,7 +35,6 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   driver.held_entries_bytes_max = options.memory_limits.held_entries_bytes_max;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
   driver.archive_log_bytes_max = options.archive_log_bytes_max;
-  driver.log.writes_max = options.log_writes_max;
   driver.keep_time = options.keep_flushed;
   driver.level = options.level;
   return driver;

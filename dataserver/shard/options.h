@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 
-#include "cluster/raft_io/write_pace.h"
 #include "cluster/topology/topology.h"
 #include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
@@ -58,8 +57,6 @@ struct DataServerOptions {
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
   // The maximum amount of log, in bytes, that is kept for a continuous backup. See raft_io::DriverOptions.
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
-  // The most writes of the log in flight. See raft_io::LogOptions.
-  std::uint32_t log_writes_max = limits::kLogWritesMax;
   // How long flushed data is kept for undo-flush. See FlushKeeper.
   std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;
   // How long a tenant's scripts may delay other clients. See TenantTimeLimit.

@@ -79,9 +79,9 @@ def options_of_servers():
         "--data-dir d --no-backup": "--no-backup",
         "--data-dir d --backup-interval 60s": "--backup-interval",
         "--backup b --backup-interval 60s --eviction volatile --zone east": "",
-        "--keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east --log-writes 1":
-            "--keep-flushed --archive-log-max --election-timeout --reads --leader-zones --log-writes",
-        "--data-dir d --log-writes 1 --keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east": "",
+        "--keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east":
+            "--keep-flushed --archive-log-max --election-timeout --reads --leader-zones",
+        "--data-dir d --keep-flushed 1d --archive-log-max 1gb --election-timeout 1s --reads lease --leader-zones east": "",
         "--data-dir d --value-bytes-max 129mb": "--value-bytes-max",
         "--data-dir d --backup '' --zone '' --join ''": "--backup --zone --join",
         f"--config {config('keep-flushed = 1d')}": "--keep-flushed",

@@ -1,4 +1,4 @@
-"""On a slow disk, the writes of the log overlap, and so do batches with scripts. Clients notice nothing but the speed."""
+"""On a slow disk, batches with scripts overlap. Clients notice nothing but the speed."""
 
 import random
 import threading
@@ -10,24 +10,12 @@ from harness.replicas import ROUNDS, Counting, ReplicatedCluster
 from harness.resp import ReplyError
 from harness.wait import eventually
 
-SECTOR_BYTES = 512
-# The end of a sector's head, and the record that fills a block: cluster/raft_io/README.md.
-PADDING = b"\x03\x00\x03\x01\x02\x02\x00"
 COUNT_SOMETIMES = "if math.random() < 0.5 then return redis.call('INCR', KEYS[1]) end return 0"
 
 
-def slow_cluster(model, *flags):
+def slow_cluster(model):
     environment = preload.environment(workspace.ROOT / "tests" / "compare" / f"{model}.cpp")
-    return ReplicatedCluster(flags=flags, env={f"a{number}": environment for number in "123"})
-
-
-def padded_sectors(cluster, name):
-    count = 0
-    for path in cluster.directory(name).glob("raft/log-*.wal"):
-        with open(path, "rb") as file:
-            content = file.read(4 << 20)
-        count += sum(content.startswith(PADDING, start + 20) for start in range(0, len(content), SECTOR_BYTES))
-    return count
+    return ReplicatedCluster(env={f"a{number}": environment for number in "123"})
 
 
 def count_by_script(node, key, stopping):
@@ -54,7 +42,7 @@ def overlapping_commits_survive_kills(model):
         try:
             scripts = [pool.submit(count_by_script, cluster.proxy, f"script:{number}", stopping) for number in range(4)]
             with Counting(cluster.proxy, may_fail=True) as load:
-                eventually(lambda: all(padded_sectors(cluster, name) > 100 for name in cluster.servers), "the writes of all logs overlap", 30, 0.2)
+                eventually(lambda: load.writes > 200, "the load has begun", 30)
                 for _ in range(ROUNDS):
                     for victims in ([cluster.leader()], list(cluster.servers.values())):
                         for server in victims:
@@ -118,12 +106,3 @@ def a_replaced_leader_sends_no_late_messages():
             stopping.set()
         for publisher in publishers:
             publisher.result()
-
-
-@case(timeout=60, slow=True)
-def one_write_at_a_time_is_not_padded():
-    with slow_cluster("slow_sync", "--log-writes", 1) as cluster:
-        with Counting(cluster.proxy, clients=8) as load:
-            eventually(lambda: load.writes > 1000, "a thousand writes", 30)
-        load.check(cluster.proxy)
-        assert [padded_sectors(cluster, name) for name in cluster.servers] == [0, 0, 0]

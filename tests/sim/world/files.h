@@ -37,7 +37,7 @@ struct DiskFaults {
 };
 
 // No disk operation is faster than this, unless its disk is throttled. On a disk that is never fast, as in a cloud,
-// the writes of the log and the batches of commands overlap.
+// batches of commands overlap.
 inline constexpr std::chrono::microseconds kLocalDiskTimeMin{50};
 inline constinit std::chrono::microseconds disk_time_min = kLocalDiskTimeMin;
 inline constexpr std::chrono::microseconds kCloudDiskTimeMin{1200};

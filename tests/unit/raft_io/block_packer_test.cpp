@@ -71,6 +71,7 @@ TEST_CASE("block packer: what is large is followed by what is small, and the nex
   p.write("behind it");
   p.write(std::string(3 * limits::kMiB, 'y'));
   p.write("last");
+  p.packer.begin_segment();
   p.place = {2, 0, 0, p.place.checksum};
   p.segment = p.expected = std::string(kBlockBytes, '\0');
   p.write("in the next one");

@@ -204,30 +204,6 @@ TEST_CASE("log store: crash after crash, also while it is being opened") {
   }
 }
 
-TEST_CASE("log store: crashes and failures while writes overlap") {
-  const SlowDisk slow_disk(sim::kCloudDiskTimeMin);
-  int padded = 0;
-  for (std::uint64_t seed = 2000; seed < 2300; ++seed) {
-    Script script(seed);
-    script.m.options.segment_bytes = 256 * limits::kKiB;
-    sim::SimRng rng(seed, "faults");
-    std::uint64_t never = kNever;
-    for (int life = 0; life < 2; ++life) {
-      REQUIRE(script.open(never));
-      script.act(150, never);
-      if (rng.one_in(2)) script.m.files().faults().failing_appends_percent = 15;
-      if (rng.one_in(3)) script.m.files().faults().fail_syncs_percent = 15;
-      std::uint64_t events = 1 + rng.below(100);
-      script.act(60, events);
-      padded += script.m.store->padding_bytes() > 0 ? 1 : 0;
-      script.crash();
-      script.m.files().faults() = {};
-    }
-    REQUIRE(script.open(never));
-  }
-  CHECK(padded > 400);
-}
-
 TEST_CASE("log store: full and failing disks hold it up, and nothing is lost") {
   int stalls = 0;
   for (std::uint64_t seed = 1000; seed < 1600; ++seed) {

@@ -38,18 +38,6 @@ inline raft::SnapshotMeta snapshot_at(std::uint64_t index, std::uint64_t term) {
   return meta;
 }
 
-// While it lives, no operation of a simulated disk takes less than `time`.
-class SlowDisk {
- public:
-  explicit SlowDisk(microseconds time) : before_(std::exchange(sim::disk_time_min, time)) {}
-  ~SlowDisk() { sim::disk_time_min = before_; }
-  SlowDisk(const SlowDisk&) = delete;
-  SlowDisk& operator=(const SlowDisk&) = delete;
-
- private:
-  microseconds before_;
-};
-
 // Survives crashes, as a machine does.
 struct Machine : sim::Disked {
   static constexpr const char* kDirectory = "data/raft";

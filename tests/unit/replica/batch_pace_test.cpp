@@ -17,9 +17,8 @@ TEST_CASE("batch pace: batches overlap while no commit is quick, up to a limit")
   CHECK(!pace.may_overlap(1, 1s));
   commit(8ms);
   CHECK(pace.may_overlap(1, 0ms));
-  CHECK(pace.may_overlap(2, 0ms));
-  CHECK(!pace.may_overlap(3, 1ms));
-  CHECK(pace.may_overlap(limits::kBatchesInFlightMax - 1, 2ms));
+  CHECK(!pace.may_overlap(limits::kBatchesInFlightMax - 1, 0ms));
+  CHECK(pace.may_overlap(limits::kBatchesInFlightMax - 1, 1ms));
   CHECK(!pace.may_overlap(limits::kBatchesInFlightMax, 1s));
   commit(400us);
   commit(8ms);
