@@ -115,15 +115,23 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::st
   return std::pair(*first, *last);
 }
 
+// Batches with scripts overlap only on slow disks, so the scenarios with many scripts get them in every third seed.
+bool has_cloud_disks(std::string_view scenario, std::uint64_t seed) {
+  constexpr std::array<std::string_view, 8> kWithScripts = {"replicas",   "direct", "single",  "applications",
+                                                            "everything", "across", "traffic", "cuts"};
+  return seed % 3 == 0 && std::ranges::contains(kWithScripts, scenario);
+}
+
 // What failed first counts; of all that ran, the figures are added up.
 RunResult run_scenarios(const Options& options, std::uint64_t seed) {
   const RunOptions run{seed, options.verbose, options.trace ? stdout : nullptr, !options.any_pace,
                        !options.no_drain};
-  disk_time_min = seed % 3 == 0 ? kCloudDiskTimeMin : kLocalDiskTimeMin;
   if (options.scenario == "large") return run_large_seed(run, options.shards);
   RunResult all;
   for (const Scenario& scenario : kScenarios) {
-    if (options.scenario == scenario.name || options.scenario == "all") all.add(scenario.run(run));
+    if (options.scenario != scenario.name && options.scenario != "all") continue;
+    disk_time_min = has_cloud_disks(scenario.name, seed) ? kCloudDiskTimeMin : kLocalDiskTimeMin;
+    all.add(scenario.run(run));
   }
   return all;
 }
