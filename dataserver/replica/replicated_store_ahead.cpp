@@ -326,7 +326,6 @@ bool ReplicatedStore::take_ahead(const BatchHead& head) {
 
 bool ReplicatedStore::is_ahead_at(std::optional<Slot> slot) const {
   if (!is_ahead() || broken("script-seen-before-commit")) return false;
-  if (broken("older-batch-seen-before-commit")) return newest_ahead().has_touched(slot);
   return std::ranges::any_of(ahead_, [slot](const auto& batch) { return batch->has_touched(slot); });
 }
 

@@ -163,7 +163,6 @@ inline constexpr KnownBug kKnownBugs[] = {
     // Taking back a batch that ran ahead: dataserver/replica
     {"undo-keeps-new-keys", "a deposed leader keeps the keys that its script has created"},
     {"older-batch-not-taken-back", "a deposed leader takes back only the newest of its batches"},
-    {"older-batch-seen-before-commit", "reads see the writes of a batch as soon as the next has run ahead"},
     {"commit-frees-newest-layer", "a commit frees what is needed to take back a later batch"},
     {"undo-keeps-replies", "a deposed leader keeps the replies of the writes that it takes back"},
     // New shards: dataserver/migration
