@@ -10,7 +10,7 @@ namespace ringhold::raft_io {
 
 std::optional<raft::SnapshotMeta> Driver::pin_newest(const Id128& reader) {
   if (snapshots_.newest() == nullptr) return std::nullopt;
-  const raft::SnapshotMeta newest = *snapshots_.newest();
+  raft::SnapshotMeta newest = *snapshots_.newest();
   snapshots_.unpin({reader});
   snapshots_.pin({reader}, newest);
   return newest;

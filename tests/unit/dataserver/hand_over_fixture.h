@@ -70,7 +70,7 @@ inline std::string numbered(std::string_view prefix, int first, int end) {
 
 // A shard 'a' that hands slots over, and 'b', whose log gets what 'a' sends.
 struct Hand {
-  std::mt19937 random{7};
+  std::mt19937 random{7};  // NOLINT(bugprone-random-generator-seed): a test must be repeatable.
   FakeRng rng;
   MemoryLimits memory_limits;
   Store source{{.seed = 1, .memory_limits = &memory_limits}};

@@ -97,6 +97,7 @@ TEST_CASE("undo: of three batches ahead, the next leader commits some, and the o
       // The key `soon` expires before the first batch, and is first touched by the second.
       shard.now += 5000;
       std::vector<std::string> entries;
+      entries.reserve(batches.size());
       for (const std::vector<Words>& batch : batches) entries.push_back(shard.run_uncommitted(batch));
       CHECK(shard.leader->state.is_ahead_at(slot_of("first")));
       for (std::size_t i = 0; i < committed; ++i) {
