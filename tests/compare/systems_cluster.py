@@ -85,16 +85,21 @@ class DurableClusterBefore(Before, DurableCluster):
     pass
 
 
+def start_with_proxy(system, *flags):
+    """Starts one data server that also runs the proxy, and returns the data server's own port."""
+    port, servers = workspace.free_port(), system.folder / "servers.json"
+    servers.write_text(json.dumps({"servers": [{"name": "a", "replicas": [f"127.0.0.1:{port}"]}]}))
+    own = ("--name", "a", *flags, "--log-level", "warn", "--proxy", f"127.0.0.1:{system.port}", "--servers", servers)
+    system.launch("single", system.dataserver(port, *own), system.port, system.options.get("preload"))
+    system.wait_serving()
+    return port
+
+
 class Single(DurableCluster):
     """One durable shard and its proxy in one process, as `cluster/up --single` starts them."""
 
     def start(self):
-        port, servers = workspace.free_port(), self.folder / "servers.json"
-        servers.write_text(json.dumps({"servers": [{"name": "a", "replicas": [f"127.0.0.1:{port}"]}]}))
-        own = ("--name", "a", "--data-dir", self.folder / "data", "--log-level", "warn", "--proxy", f"127.0.0.1:{self.port}", "--servers", servers)
-        self.launch("single", self.dataserver(port, *own), self.port, self.options.get("preload"))
-        self.ports_of_shards = [[port]]
-        self.wait_serving()
+        self.ports_of_shards = [[start_with_proxy(self, "--data-dir", self.folder / "data")]]
 
 
 class SingleBefore(Before, Single):
@@ -105,11 +110,7 @@ class SingleCache(Caches):
     """One cache and its proxy in one process."""
 
     def start(self):
-        port, servers = workspace.free_port(), self.folder / "servers.json"
-        servers.write_text(json.dumps({"servers": [{"name": "a", "replicas": [f"127.0.0.1:{port}"]}]}))
-        own = ("--name", "a", "--log-level", "warn", "--proxy", f"127.0.0.1:{self.port}", "--servers", servers)
-        self.launch("single", self.dataserver(port, *own), self.port)
-        self.wait_serving()
+        start_with_proxy(self)
 
 
 class SingleCacheBefore(Before, SingleCache):
