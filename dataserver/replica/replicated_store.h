@@ -165,7 +165,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_ahead_at(std::optional<Slot> slot) const;
   // Call it if the batch was not committed, and never will be.
   void give_up_ahead();
-  // The same, if its term is over. Older batches stay ahead, because the next leader may commit them.
+  // Rolls back the newest batch, which will never be committed because its term is over. Older batches are
+  // not rolled back, because the next leader may commit them.
   void take_back_ahead();
   // Reports the outcomes of the batch's commands to the ReplyTaker. They are valid once it is committed.
   // Precondition: is_ahead().

@@ -113,7 +113,7 @@ class ReplyRecords {
   const Sessions& sessions() const { return sessions_; }
   // Grows with each use of a session.
   std::uint64_t changes() const { return changes_; }
-  // The same, without the changes of the batches that the leader has run ahead of its log.
+  // Returns changes() without the changes of batches that the leader has executed but not yet committed.
   std::uint64_t committed_changes() const { return ahead_from_.value_or(changes_); }
   // `changes` is the value of changes() before the oldest of those batches, or nullopt if there is none.
   void set_ahead_from(std::optional<std::uint64_t> changes) { ahead_from_ = changes; }

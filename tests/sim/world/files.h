@@ -36,8 +36,8 @@ struct DiskFaults {
   bool hangs = false;                         // no operation ends meanwhile
 };
 
-// No disk operation is faster than this, unless its disk is throttled. On a disk that is never fast, as in a cloud,
-// batches of commands overlap.
+// No disk operation takes less than `disk_time_min`, unless its disk is throttled. With the time of a cloud's
+// disk, no commit is fast, so batches of commands overlap.
 inline constexpr std::chrono::microseconds kLocalDiskTimeMin{50};
 inline constinit std::chrono::microseconds disk_time_min = kLocalDiskTimeMin;
 inline constexpr std::chrono::microseconds kCloudDiskTimeMin{1200};
