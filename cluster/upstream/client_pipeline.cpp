@@ -14,9 +14,8 @@ namespace {
 // Returns true if the request is a write that waits for reads, which in turn wait for the commit of earlier
 // writes. If the pipeline had been collected first, it would have taken one commit as a chain.
 bool takes_second_commit(const UpstreamRequest& request, const Backlog& backlog, const RouteState& route) {
-  const bool is_one_slot = request.context.database.is_whole() || route.has_one_owner;
-  return is_one_slot && route.retries_writes && backlog.reads > 0 && request.is_plain() &&
-         !request.row->is_read_only() &&
+  return route.counts_as_one_slot(request.context.database) && route.retries_writes && backlog.reads > 0 &&
+         request.is_plain() && !request.row->is_read_only() &&
          backlog.any_of([](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
 }
 

@@ -43,6 +43,9 @@ struct RouteState {
   bool retries_writes = false;
   bool has_one_shard = false;
   bool has_one_owner = false;  // True if one shard owns all slots of database 0.
+
+  // Returns true if all keys of the database are ordered as if they had one slot.
+  bool counts_as_one_slot(Database database) const { return database.is_whole() || has_one_owner; }
 };
 
 class Order {
@@ -188,7 +191,7 @@ class Order {
   // Returns true if both commands are in one database, and that database counts as one slot.
   bool share_unsharded_database(const UpstreamRequest& earlier, const Command& later) const {
     const Database database = database_of(later.slot);
-    return (database.is_whole() || route_.has_one_owner) && earlier.context.database == database;
+    return route_.counts_as_one_slot(database) && earlier.context.database == database;
   }
 
   bool waits_for_write(const Command& command) const {

@@ -26,8 +26,13 @@ class BatchAhead final : public OutcomeTaker {
   std::uint64_t origin() const { return origin_; }
   raft::Term term() const { return term_; }
   std::uint64_t reply_changes_before() const { return reply_changes_; }
-  // The digest of the batch's entry. It must be computed before the next batch changes the store.
-  void set_digest(std::uint64_t digest) { digest_ = digest; }
+  // Records the size and the digest of the batch's entry. The digest must be computed before the next batch
+  // changes the store.
+  void set_entry(std::size_t bytes, std::uint64_t digest) {
+    entry_bytes_ = bytes;
+    digest_ = digest;
+  }
+  std::size_t entry_bytes() const { return entry_bytes_; }
   std::uint64_t digest() const { return digest_; }
   void take(ReplyStatus status, std::string_view reply) override {
     held_bytes_ += reply.size();
@@ -90,6 +95,7 @@ class BatchAhead final : public OutcomeTaker {
   std::uint64_t origin_;
   raft::Term term_;
   std::uint64_t reply_changes_;
+  std::size_t entry_bytes_ = 0;
   std::uint64_t digest_ = 0;
   std::vector<Outcome> outcomes_;
   std::vector<SentMessage> messages_;

@@ -81,6 +81,12 @@ std::optional<UnixMs> BatchUndo::roll_back() {
   return log_time;
 }
 
+std::size_t BatchUndo::bytes() const {
+  std::size_t bytes = 0;
+  for (const Layer& layer : layers_) bytes += layer.keys.bytes();
+  return bytes;
+}
+
 void BatchUndo::release_oldest() {
   state_.records().release_savepoint();
   state_.changed_keys().release_savepoint();

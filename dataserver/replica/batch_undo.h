@@ -32,6 +32,8 @@ class BatchUndo final : private KeyObserver {
   // Adds a layer, which saves all further changes. `log_time` is the time of the state.
   void begin(UnixMs log_time);
   std::size_t layers() const { return layers_.size(); }
+  // Returns the size of the data that all layers have saved.
+  std::size_t bytes() const;
   // From now on, this much may be saved if that is more than the usual limit, and no value counts as too costly
   // to save. 0 returns to the usual limit.
   void allow(std::uint64_t bytes) { allowed_bytes_ = bytes; }

@@ -180,7 +180,8 @@ std::string_view ProposalQueue::why_front_waits() const {
   const bool may_grow =
       &first == open_batch_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
   if (may_grow && is_gathering_) return "more commands are arriving";
-  if (!should_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
+  if (!must_run_ahead(first) && !prefers_to_run_ahead(first))
+    return may_grow && !may_overlap() ? kAwaitsMajority : "";
   if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
   return may_run_ahead() ? "" : kAwaitsMajority;
 }
@@ -199,10 +200,9 @@ bool ProposalQueue::has_executed_all_proposed() const {
 }
 
 // Running ahead copies the commands once more, which is not worthwhile for a full batch.
-bool ProposalQueue::should_run_ahead(const Proposal& batch) const {
-  return must_run_ahead(batch) ||
-         (pace_.expects_script(world_.clock.turn_time()) && !batch.commands.empty() &&
-          batch.writer.bytes() < full_batch_bytes() && has_executed_all_proposed());
+bool ProposalQueue::prefers_to_run_ahead(const Proposal& batch) const {
+  return pace_.expects_script(world_.clock.turn_time()) && !batch.commands.empty() &&
+         batch.writer.bytes() < full_batch_bytes() && has_executed_all_proposed();
 }
 
 // Returns true if the leader must execute the batch before its commit. This is so if one of its commands
@@ -241,8 +241,9 @@ bool ProposalQueue::may_overlap() const {
 void ProposalQueue::advance_first_proposal() {
   Proposal& first = queued_.front();
   if (!first.parts.empty()) return propose_next_entry();
-  if (must_run_ahead(first)) pace_.record_script(world_.clock.turn_time());
-  first.runs_ahead = should_run_ahead(first);
+  const bool must = must_run_ahead(first);
+  if (must) pace_.record_script(world_.clock.turn_time());
+  first.runs_ahead = must || prefers_to_run_ahead(first);
   seal(first);
   first.runs_ahead ? run_ahead(first) : split_into_entries(first, first.payload);
 }

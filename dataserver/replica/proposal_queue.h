@@ -172,8 +172,8 @@ class ProposalQueue {
   std::string_view why_front_waits() const;
   // Returns true if the leader must execute the batch before its commit.
   bool must_run_ahead(const Proposal& batch) const;
-  // Returns true if the leader must execute the batch before its commit, or should do so for later scripts.
-  bool should_run_ahead(const Proposal& batch) const;
+  // Returns true if executing the batch before its commit would spare later scripts a wait.
+  bool prefers_to_run_ahead(const Proposal& batch) const;
   // Returns true if every proposal in the log that is not applied yet has been executed already.
   bool has_executed_all_proposed() const;
   // Returns true if the state is ready for a batch to run ahead.

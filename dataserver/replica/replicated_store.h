@@ -150,8 +150,9 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_ahead() const { return !ahead_.empty(); }
   std::size_t batches_ahead() const { return ahead_.size(); }
   // Returns false if the batches that are ahead must be applied before another runs. A snapshot needs a state
-  // that equals the log, and the record of a flush needs the state of its own entry.
-  bool can_add_batch_ahead() const { return flushes_.empty() && (job_ == nullptr || !job_->is_settling()); }
+  // that equals the log, and the record of a flush needs the state of its own entry. The batches also share
+  // the memory that a single batch may take.
+  bool can_add_batch_ahead() const;
   // The origin of the batch; 0 if there is none.
   std::uint64_t batch_ahead() const;
   // Whether the batch with this origin is still ahead.
@@ -261,6 +262,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool redo_ahead(std::string_view in_log);
   bool take_ahead(const BatchHead& head);
   BatchAhead& newest_ahead() const { return *ahead_.back(); }
+  // Returns the total size of the entries, replies and messages of the batches that are ahead.
+  std::size_t bytes_ahead() const;
   // Must be called for each batch that has been removed from `ahead_`.
   void on_ahead_ended(const BatchAhead& batch);
   void forget_ahead();

@@ -36,6 +36,17 @@ bool ReplicatedStore::may_change(raft::Term term, bool is_urgent) {
   return false;
 }
 
+bool ReplicatedStore::can_add_batch_ahead() const {
+  return flushes_.empty() && (job_ == nullptr || !job_->is_settling()) &&
+         bytes_ahead() < limits::ordinary_command_bytes_max && undo_.bytes() < limits::undo_bytes_max;
+}
+
+std::size_t ReplicatedStore::bytes_ahead() const {
+  std::size_t bytes = 0;
+  for (const auto& batch : ahead_) bytes += batch->entry_bytes() + batch->held_bytes();
+  return bytes;
+}
+
 std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term) {
   RunningBatch batch(payload);
   return run_ahead(batch, term);
@@ -61,12 +72,12 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
     if (batch.after_command) batch.after_command(ahead.commands() - 1, ahead.reply());
-    if (log.bytes() + ahead.held_bytes() >= limits::ordinary_command_bytes_max) break;
+    if (log.bytes() + bytes_ahead() >= limits::ordinary_command_bytes_max) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   std::string in_log = log.take();
   if (ahead.is_spoiled()) ahead.set_spoiled(!redo_ahead(in_log));
-  ahead.set_digest(digest_after(in_log));
+  ahead.set_entry(in_log.size(), digest_after(in_log));
   return in_log;
 }
 

@@ -276,6 +276,34 @@ TEST_CASE_FIXTURE(BoundedShard,
   }
 }
 
+TEST_CASE_FIXTURE(BoundedShard, "bounds: several batches ahead hold no more than a single batch may") {
+  const ShrunkLimit command(limits::ordinary_command_bytes_max, kValueBytesMax);
+  for (const char* text : {"redis.call('SET', 'a', redis.call('GET', 'k'))", "return redis.call('GET', 'k')",
+                           "redis.call('PUBLISH', 'c', redis.call('GET', 'k'))"}) {
+    CAPTURE(text);
+    const std::string first = run_uncommitted({script(text)});
+    CHECK(leader->state.can_add_batch_ahead());
+    const std::string second = run_uncommitted(repeated(script(text)));
+    CHECK(leader->state.commands_ahead() == 1);
+    CHECK(!leader->state.can_add_batch_ahead());
+    commit(first);
+    CHECK(leader->state.can_add_batch_ahead());
+    commit(second);
+  }
+}
+
+TEST_CASE_FIXTURE(BoundedShard,
+                  "bounds: no batch runs on top of batches that have saved much for a rollback") {
+  const ShrunkLimit undo(limits::undo_bytes_max, kValueBytesMax);
+  apply_one({"SET", "other", large});
+  const std::string first = run_uncommitted({script("redis.call('SET', 'k', 'v')")});
+  CHECK(leader->state.can_add_batch_ahead());
+  run_uncommitted({script("redis.call('SET', 'other', 'v')")});
+  CHECK(!leader->state.can_add_batch_ahead());
+  commit(first);
+  CHECK(leader->state.can_add_batch_ahead());
+}
+
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write without end") {
   memory_limits.script_messages_bytes_max = 1000;
   leader->memory = {kBound, {}};
