@@ -53,7 +53,7 @@ def settings_by_shard():
     def data(values):
         return rendered(values)["ConfigMap", "rh-ringhold-servers"]["data"]
 
-    settings = {"s0": {"weight": 23, "databases": [2, "one-redis"]}, "s1": {"weight": 1_000_000, "tenants": ["shop"]}}
+    settings = {"s0": {"weight": 23, "databases": [0, 2, "one-redis"]}, "s1": {"weight": 1_000_000, "tenants": ["shop"]}}
     plain, weighted = data({}), data({"shardSettings": settings})
     servers = json.loads(plain["servers.json"])["servers"]
     assert json.loads(weighted["servers.json"])["servers"] == [{**one, "weight": 1_000_000, **settings.get(one["name"], {})} for one in servers]

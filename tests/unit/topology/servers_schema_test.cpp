@@ -41,6 +41,8 @@ TEST_CASE("servers.schema.json: its bounds are the parser's") {
   for (const char* member : {"$schema", "epoch", "revision", "servers"})
     CHECK(kinds["longForm"]["properties"].contains(member));
   CHECK(kinds["longForm"]["properties"].size() == 4);
+  CHECK(shard["databases"]["maxItems"] == kSelectableDatabases + 1);  // The last one is one-redis.
+  CHECK(shard["databases"]["items"]["minimum"] == 0);
   CHECK(shard["databases"]["items"]["maximum"] == kSelectableDatabases - 1);
   CHECK(shard["tenants"]["maxItems"] == kTenantDatabases);
   CHECK(shard.size() == 5);
