@@ -49,7 +49,7 @@ inline constexpr CommandRow kConnectionRows[] = {
      .group = CommandGroup::kConnection,
      .since = "1.0.0",
      .syntax = "[username] password",
-     .summary = "Authenticates the connection by a user of the password file.",
+     .summary = "Logs the connection in as a user.",
      .complexity = "O(N) where N is the number of users."},
     {.name = "quit",
      .id = CommandId::kQuit,
@@ -81,8 +81,9 @@ inline constexpr CommandRow kConnectionRows[] = {
      .group = CommandGroup::kConnection,
      .since = "1.0.0",
      .syntax = "index",
-     .summary = "Selects a database, 0 to 15. All keys of 1 to 15 live on one shard each, so any command may "
-                "combine them.",
+     .summary =
+         "Selects a database, 0 to 15. Database 0 is spread over the shards, and each of the others is on "
+         "one shard.",
      .complexity = "O(1)"},
     {.name = "client",
      .id = CommandId::kClient,

@@ -51,9 +51,8 @@ class KeyToBatch final : public RecordSink {
 
 Error too_large_to_follow(Words words) {
   return cannot_follow(words,
-                       fmt::format("combines more than {} of keys in several slots, so the application would "
-                                   "get an error, too: import with --database 0=one-redis, and serve it by a "
-                                   "proxy's --one-redis",
+                       fmt::format("combines more than {} of keys in several slots. That needs an unsharded "
+                                   "database, as with --database 0=1",
                                    format_bytes(limits::kFollowedCopyBytesMax)));
 }
 

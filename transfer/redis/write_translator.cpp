@@ -361,10 +361,8 @@ Result<void> WriteTranslator::check_patterns(const CommandRow& row, Words words)
     return cannot_follow(words, "may read keys that --match or --skip leaves out");
   if (!is_sharded()) return {};
   return cannot_follow(
-      words,
-      fmt::format("reads keys by a pattern, so the application would get an error in database 0: import "
-                  "with --database {}=one-redis, and serve it by a proxy's --one-redis",
-                  database_));
+      words, fmt::format("reads keys by a pattern. That needs an unsharded database, as with --database {}=1",
+                         database_));
 }
 
 bool WriteTranslator::is_sharded() const {

@@ -350,7 +350,7 @@ def stops_at_a_pattern_of_sort():
     with RealRedis("redis7", *AT_ONCE) as source, cluster_with_second_door(lambda *flags: Cluster(2, *flags)) as (target, door):
         importer = follow(target.proxy, source.url)
         send(source, ("SADD", "a", 1), ("MULTI",), ("SET", "half", 1), ("SORT", "a", "BY", "w*", "STORE", "b"), ("EXEC",), ("SET", "later", 1))
-        expect_words(importer.report(1)["error"], "SORT a", "--database 0=one-redis")
+        expect_words(importer.report(1)["error"], "SORT a", "--database 0=1")
         assert ask(target.proxy, "KEYS", "*") == [b"a"]
         done(target.proxy, "import", "--abort")
 
