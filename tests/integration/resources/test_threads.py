@@ -8,8 +8,7 @@ CLIENTS = 48
 VALUE = b"x" * 1_000_000
 
 
-@case(variants={"1": 1, "16": 16, "64": 64})
-def a_small_budget_serves_clients_on_every_thread(threads):
+def serve_clients_on_every_thread(threads):
     with Cluster(2, "--threads", threads, "--buffer-memory", "32mb", "--conns", "1") as cluster, cluster.proxy.connect() as writer:
         clients = [cluster.proxy.connect() for _ in range(CLIENTS)]
         for number, client in enumerate(clients):
@@ -28,3 +27,14 @@ def a_small_budget_serves_clients_on_every_thread(threads):
             return True
 
         eventually(is_alone, "all threads have closed their clients")
+
+
+@case(variants={"1": 1, "16": 16})
+def a_small_budget_serves_clients_on_every_thread(threads):
+    serve_clients_on_every_thread(threads)
+
+
+@case(alone=True)
+def a_small_budget_serves_clients_on_the_most_threads():
+    """All threads connect at once. On two slow cores, their handshakes need most of the 2 s that a handshake may take."""
+    serve_clients_on_every_thread(64)
