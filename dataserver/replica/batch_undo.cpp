@@ -47,9 +47,11 @@ void BatchUndo::before_change(const HashedKey& key) {
   // large values cost nothing until they change.
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
-  has_saved_everything_ =
-      is_free ? fits_undo_limit(0)
-              : fits_undo_limit(entry->bytes()) && (allowed_bytes_ != 0 || is_cheap_to_read_slowly(*entry));
+  const std::size_t bytes = is_free ? 0 : entry->bytes();
+  const bool is_costly = !is_free && (layers_.back().keys.bytes() + bytes > limits::undo_bytes_max ||
+                                      !is_cheap_to_read_slowly(*entry));
+  has_met_costly_value_ = has_met_costly_value_ || is_costly;
+  has_saved_everything_ = fits_undo_limit(bytes) && (allowed_bytes_ != 0 || !is_costly);
   if (has_saved_everything_) layers_.back().keys.save(key, entry);
 }
 

@@ -36,7 +36,12 @@ class BatchUndo final : private KeyObserver {
   std::size_t bytes() const;
   // From now on, this much may be saved if that is more than the usual limit, and no value counts as too costly
   // to save. 0 returns to the usual limit.
-  void allow(std::uint64_t bytes) { allowed_bytes_ = bytes; }
+  void allow(std::uint64_t bytes) {
+    allowed_bytes_ = bytes;
+    has_met_costly_value_ = false;
+  }
+  // Returns true if a value has changed since allow() that the usual limit would not have saved.
+  bool has_met_costly_value() const { return has_met_costly_value_; }
   // Must be called after each command of the batch. Frees the saved data if a rollback has become impossible.
   void after(const CommandRow& row);
   // Returns true if everything that has changed since the last begin() was saved.
@@ -77,6 +82,7 @@ class BatchUndo final : private KeyObserver {
   std::uint64_t allowed_bytes_ = 0;
   // False if there is no layer, or if the newest layer has missed a change.
   bool has_saved_everything_ = false;
+  bool has_met_costly_value_ = false;
 };
 
 }  // namespace ringhold

@@ -30,6 +30,7 @@
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/replica/flush_watch.h"
 #include "dataserver/replica/lagging_watches.h"
+#include "dataserver/replica/script_trials.h"
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/touched_slots.h"
 #include "dataserver/store/store.h"
@@ -247,6 +248,12 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void set_unit_of_reply(const BatchCommand& command);
   // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
+  // Returns the hash of the command's scripts if they are on trial: see ScriptTrials.
+  std::optional<std::uint64_t> script_on_trial(const BatchHead& head, Database database,
+                                               const CommandRow& row,
+                                               std::span<const std::string_view> args) const;
+  // Returns true if the command is a script on trial, and the running batch can no longer be rolled back.
+  bool postpone_for_trial(const BatchHead& head, const BatchCommand& command);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
   void mark_order_ahead(const BatchHead& head, const BatchCommand& write, BatchWriter& log);
@@ -288,6 +295,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // Oldest first. If it is empty, the state is that of the log.
   std::deque<std::unique_ptr<BatchAhead>> ahead_;
   BatchUndo undo_{state_};
+  ScriptTrials script_trials_;
   FlushWatch flushes_{
       state_, [this](std::uint32_t number, const SlotSet& units) { taker_.before_flush(number, units); }};
   bool is_lost_ = false;

@@ -4,10 +4,12 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/base/checksum.h"
 #include "common/base/log.h"
 #include "common/command/envelopes.h"
 #include "common/command/key_reach.h"
 #include "common/command/lookup_error.h"
+#include "common/command/script_names.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/own_limits.h"
@@ -67,6 +69,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
   log.begin(head);
   // A few words of a script may write, publish or return megabytes: the rest then goes into the next batch.
   for (BatchCommand command; batch.next(command);) {
+    if (postpone_for_trial(head, command)) break;
     run_one_ahead(head, command, log);
     if (command.session_kind == SessionKind::kClient) mark_order_ahead(head, command, log);
     ahead.count_command();
@@ -79,6 +82,27 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
   if (ahead.is_spoiled()) ahead.set_spoiled(!redo_ahead(in_log));
   ahead.set_entry(in_log.size(), digest_after(in_log));
   return in_log;
+}
+
+std::optional<std::uint64_t> ReplicatedStore::script_on_trial(const BatchHead& head, Database database,
+                                                              const CommandRow& row,
+                                                              std::span<const std::string_view> args) const {
+  const bool has_foreign_keys = head.clustered && !database.is_whole() && !state_.offers_all_keys();
+  if (!has_foreign_keys || !runs_scripts(row) || row.is_read_only()) return std::nullopt;
+  std::uint64_t hash = 0;
+  for_each_script(row, args, [&hash](const CommandRow& /*called*/, std::span<const std::string_view> words) {
+    hash = checksum(words[1], hash);
+  });
+  return script_trials_.is_on_trial(hash) ? std::optional(hash) : std::nullopt;
+}
+
+bool ReplicatedStore::postpone_for_trial(const BatchHead& head, const BatchCommand& command) {
+  if (newest_ahead().commands() == 0 || undo_.can_roll_back()) return false;
+  std::vector<std::string_view> args;
+  INVARIANT(decode_arguments(command.arguments, args));
+  const auto script = script_on_trial(head, command.database, *find_command(args).row, args);
+  if (script) script_trials_.count_cost(*script);
+  return script.has_value();
 }
 
 // Takes the whole batch back, and applies what the log is to get of it, as any follower will. Replies and key
@@ -158,7 +182,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
       (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
     lead.writes = &writes;
   // A transaction that a limit refuses is likely to be sent again, so its rollback must not reload the keys.
-  if (lead.writes != nullptr && !runs_scripts(row))
+  const std::optional<std::uint64_t> on_trial = script_on_trial(head, command.database, row, args);
+  if (lead.writes != nullptr && (!runs_scripts(row) || on_trial))
     undo_.allow(scratch_bytes_max(store_, memory.ceiling(store_)));
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {
@@ -180,8 +205,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   if (lead.writes != nullptr) newest_ahead().add_unlogged_time(world_.clock.tick() - began - writes.time);
   // A script that needs all keys comes again as a transaction across shards. A client cannot give it another
   // stamp for that, so the record under its stamp is rolled back.
-  const bool frees_stamp =
-      command.session_kind == SessionKind::kClient && writes.error().starts_with(kForeignKey);
+  const bool needs_all_keys = writes.error().starts_with(kForeignKey);
+  const bool frees_stamp = command.session_kind == SessionKind::kClient && needs_all_keys;
   if (frees_stamp) {
     command.stamp = {};
     command.session_kind = SessionKind::kProxy;
@@ -189,6 +214,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   // A limit that has refused the command before its first write leaves nothing else to roll back.
   const bool ends_batch =
       frees_stamp || (writes.is_cancelled() && !(writes.is_refused() && writes.bytes().empty()));
+  if (on_trial && undo_.has_met_costly_value()) script_trials_.count_cost(*on_trial);
+  if (on_trial && needs_all_keys) script_trials_.begin_anew(*on_trial);
   if (!ends_batch) undo_.allow(0);
   undo_.after(row);
   if (ends_batch) {
