@@ -19,11 +19,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [slow, sanitize]
+        part: [slow]
         turn: [1, 2, 3, 4]
         include: # these parts are the same in every turn
           - {part: quick, turn: 1}
           - {part: threads, turn: 3}
+          - {part: sanitize, turn: 4}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:

@@ -28,6 +28,10 @@ LONG_WHEN_SANITIZED = (
     "score tree: whatever the order of insertion*",
     "edits: every table meets the quotas*",
     "effects: a log of the declared level *",
+    "founding: acknowledged writes *",
+    "one shard: pipelines on keys of several slots *",
+    "one shard: a command whose reply is lost *",
+    "all shards: a flush keeps its place *",
 )
 # `tests/run quick` leaves these to `tests/run slow`: each takes seconds of processor time, or waits as long for a real timer.
 SLOW_CASES = (
@@ -41,7 +45,6 @@ SLOW_CASES = (
     "safe functions: the same answers and errors *",
     "string patterns: the same as Lua's own*",
     "busy moves: *",
-    "founding: acknowledged writes *",
     "listener: the handshakes of many clients *",
     "tls: certificates that are refused*",
     "regression: a close waits for as long as *",

@@ -5,6 +5,8 @@ from typing import NamedTuple
 
 
 class Turn(NamedTuple):
+    """A turn whose number is above `count` has no share."""
+
     number: int = 1
     count: int = 1
 

@@ -74,7 +74,7 @@ def the_workflow_runs_every_part_of_every_turn():
     parts = re.search(r"=~ \^\(([\w|]+)\)", (ROOT / ".ci" / "run").read_text())[1].split("|")
     matrix = yaml.safe_load(WORKFLOW.read_text())["jobs"]["test"]["strategy"]["matrix"]
     assert sorted(matrix["part"] + [job["part"] for job in matrix["include"]]) == sorted(parts)
-    assert (matrix["part"], matrix["turn"]) == (["slow", "sanitize"], [1, 2, 3, 4])
+    assert (matrix["part"], matrix["turn"]) == (["slow"], [1, 2, 3, 4])
 
 
 @case(timeout=700)

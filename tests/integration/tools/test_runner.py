@@ -229,6 +229,7 @@ def each_file_has_one_turn_and_listed_cases_have_all():
     turns = [passed(checkout.run("--turn", f"{number}/3", "integration", length="slow")) for number in (1, 2, 3)]
     whole = passed(checkout.run("integration", length="slow"))
     assert len(whole) == 8 and sorted(sum(turns, [])) == sorted(whole + 2 * ["integration.a.vital.x"]), turns
+    assert passed(checkout.run("--turn", "4/3", "integration", length="slow")) == ["integration.a.vital.x"]
     checkout.write(".ci/every-run.txt", "a.vital\na.renamed\n")
     assert named("failed: ", checkout.run("--turn", "1/3", "integration", length="slow")) == ["renamed"]
 
@@ -244,7 +245,7 @@ def each_seed_is_either_quick_or_slow():
 
     quick = seeds("quick")
     assert quick and quick + seeds("slow") == seeds("standard")
-    assert [seed for number in (1, 2, 3) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
+    assert [seed for number in (1, 2, 3, 4) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
 
 
 @case()
@@ -288,8 +289,9 @@ def ci_runs_the_turn_that_is_asked_for():
     def runs(*arguments):
         return re.findall(r"^tests/run (.*) --allowed-skips", run(["bash", ".ci/run", *arguments], cwd=checkout.root).stdout, re.MULTILINE)
 
-    assert runs("--turn", "2") == ["quick --preset release", "slow --preset release --turn 2", "sanitize --preset asan-ubsan --turn 2"]
-    assert runs("--turn=3")[2:] == ["sanitize --preset asan-ubsan --turn 3", "sanitize --preset tsan"]
+    assert runs("--turn", "2") == ["quick --preset release", "slow --preset release --turn 2"]
+    assert runs("--turn=3")[2:] == ["sanitize --preset tsan"]
+    assert runs("--turn", "4")[2:] == ["sanitize --preset asan-ubsan"]
     assert runs("threads", "--turn", "1") == ["sanitize --preset tsan"]
     refused = run(["bash", ".ci/run", "--turn", "5"], cwd=checkout.root)
     assert refused.returncode == 2 and "from 1 to 4" in refused.stderr, refused
