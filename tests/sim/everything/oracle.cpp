@@ -86,6 +86,7 @@ void Oracle::add_consumers(const Call& call) {
   const std::vector<std::string_view> args = views_of(call.words);
   const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kConsumer);
   if (!read) return;
+  count_unwatched_writes(call);
   for (const std::string_view key : read->keys) {
     // A read of the history behind the last possible ID finds nothing, but creates the consumer or renews its idle time.
     store_.execute({"xreadgroup", "GROUP", std::string(read->group.value_or("")), std::string(read->consumer),
