@@ -245,7 +245,7 @@ def each_seed_is_either_quick_or_slow():
 
     quick = seeds("quick")
     assert quick and quick + seeds("slow") == seeds("standard")
-    assert [seed for number in (1, 2, 3, 4) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
+    assert [seed for number in (1, 2, 3) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
 
 
 @case()
