@@ -3,8 +3,8 @@
 import time
 
 from harness.case import case, expect_limit
+from harness.keyspace import pipelined
 from harness.replicas import ReplicatedCluster
-from harness.resp import encode
 
 LONG_LIST = [("RPUSH", "{a}large", *[b"x" * 1000] * 9000)]
 
@@ -22,11 +22,6 @@ VALUES = {
 }
 
 
-def pipeline(connection, commands):
-    connection.send(b"".join(encode(*words) for words in commands))
-    return [connection.reply() for _ in commands]
-
-
 def expect_no_reload(cluster):
     assert not [name for name, server in cluster.servers.items() if "rebuilding the keys" in server.log()]
 
@@ -35,7 +30,7 @@ def expect_no_reload(cluster):
 def a_script_that_has_changed_a_large_value_needs_no_reload(value):
     setup, change, measure, size = value
     with ReplicatedCluster(1, 2) as cluster, cluster.proxy.connect() as client:
-        pipeline(client, setup)
+        pipelined(client, setup)
         assert client.command("EVAL", f"redis.call({change}) return redis.call('INCR', 'other')", 1, "{a}large") == 1
         assert client.command(measure, "{a}large") == size
         expect_no_reload(cluster)
@@ -45,9 +40,9 @@ def a_script_that_has_changed_a_large_value_needs_no_reload(value):
 def a_large_value_earlier_in_the_batch_causes_no_reload():
     script = "redis.call('INCR', KEYS[1]) return redis.call('INCR', 'other') -- "
     with ReplicatedCluster(1, 2) as cluster, cluster.proxy.connect() as client:
-        pipeline(client, LONG_LIST)
+        pipelined(client, LONG_LIST)
         for number in range(1, 6):
-            replies = pipeline(client, [("RPUSH", "{a}large", "x"), ("EVAL", f"{script}{number}", 1, "{a}small")])
+            replies = pipelined(client, [("RPUSH", "{a}large", "x"), ("EVAL", f"{script}{number}", 1, "{a}small")])
             assert replies == [9000 + number, number]
         assert client.command("GET", "{a}small") == b"5"
         expect_no_reload(cluster)
@@ -62,7 +57,7 @@ def a_script_that_stays_in_its_slot_does_not_keep_saving_a_costly_value():
         return time.monotonic() - began
 
     with ReplicatedCluster(1, 2) as cluster, cluster.proxy.connect() as client:
-        pipeline(client, stream_with(50_000))
+        pipelined(client, stream_with(50_000))
         seconds_of_calls("{a}large")
         large, small = seconds_of_calls("{a}large"), seconds_of_calls("{a}small")
         expect_limit(large < 3 * small + 0.2, (large, small))
