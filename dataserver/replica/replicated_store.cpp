@@ -310,7 +310,7 @@ inline UnixMs ReplicatedStore::time_of(const Execution& execution) {
 
 inline void ReplicatedStore::complete_context(const Execution& execution, CommandContext& context) {
   const auto& [head, command, row, lead, taker, is_read] = execution;
-  context.clustered = head.clustered && !command.database.is_whole() && !state_.offers_all_keys();
+  context.clustered = has_foreign_keys(head, command.database);
   // Scripts run only at a leader that runs ahead, and never for an entry of the log.
   context.scripts = lead.writes == nullptr && !lead.is_kept_read ? nullptr : scripts_.runner;
   context.writes = lead.writes;

@@ -244,6 +244,10 @@ class ReplicatedStore final : public raft_io::StateMachine {
   inline void record_outcome(const Execution& execution, std::uint64_t freed_bytes);
   inline UnixMs time_of(const Execution& execution);
   inline void complete_context(const Execution& execution, CommandContext& context);
+  // Returns true if other shards have keys of this database, so that a command may use only the keys that it names.
+  bool has_foreign_keys(const BatchHead& head, Database database) const {
+    return head.clustered && !database.is_whole() && !state_.offers_all_keys();
+  }
   void refuse_for_lock(const BatchCommand& command, OutcomeTaker* taker);
   void set_unit_of_reply(const BatchCommand& command);
   // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.

@@ -87,8 +87,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
 std::optional<std::uint64_t> ReplicatedStore::script_on_trial(const BatchHead& head, Database database,
                                                               const CommandRow& row,
                                                               std::span<const std::string_view> args) const {
-  const bool has_foreign_keys = head.clustered && !database.is_whole() && !state_.offers_all_keys();
-  if (!has_foreign_keys || !runs_scripts(row) || row.is_read_only()) return std::nullopt;
+  if (!has_foreign_keys(head, database) || !runs_scripts(row) || row.is_read_only()) return std::nullopt;
   std::uint64_t hash = 0;
   for_each_script(row, args, [&hash](const CommandRow& /*called*/, std::span<const std::string_view> words) {
     hash = checksum(words[1], hash);
