@@ -18,7 +18,7 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
       router_(world_,
               RouterOptions{.conns = place.conns,
                             .deadline = options.deadline,
-                            .caller = "proxy",
+                            .caller = std::string(kWorkerCaller),
                             .scripts = &host.scripts(),
                             .spare_links_within = options.spare_links_within,
                             .tracking_tables = place.count,

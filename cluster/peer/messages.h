@@ -100,6 +100,8 @@ struct HelloMessage {
 
 // HelloMessage::name of a data server that forwards commands.
 inline constexpr std::string_view kDataServerCaller = "data server";
+// HelloMessage::name of a proxy's worker. The proxy's control loop adds its address.
+inline constexpr std::string_view kWorkerCaller = "proxy";
 
 // The leader of a shard, as far as one of its replicas knows.
 struct LeaderMessage {

@@ -22,6 +22,9 @@ namespace ringhold {
 
 namespace {
 
+// The owners of the slots take 32 KB of a topology, so users of this size add little to its cost.
+constexpr std::size_t kFewUsersBytesMax = 8 * limits::kKiB;
+
 std::vector<SlotSize> largest_slots(const Store& store) {
   std::vector<SlotSize> largest;  // Sorted by descending size.
   std::uint64_t least = kLargeSlotBytesMin;
@@ -257,10 +260,18 @@ void PeerControl::send_newer_topology(PeerConnection& peer) {
 
 // Only the server that made the topology sends it, because a proxy would otherwise receive a copy from every
 // server. The other servers report only their version, so a peer that has missed the topology finds out.
+// If it has many users, a proxy's workers get it from their control loop, and not on each of their links.
 void PeerControl::announce_topology(const TopologyPtr& before) {
-  if (!authority_.has_made_topology(before))
-    return send_to_all([this](PeerConnection& peer) { write_pong(peer); });
-  for (const auto& [id, peer] : peers_) send_newer_topology(*peer);
+  const bool has_made = authority_.has_made_topology(before);
+  const bool has_few_users = topology_.current()->users.size() <= kFewUsersBytesMax;
+  for (const auto& [id, peer] : peers_) {
+    if (has_made && (has_few_users || peer->client.name != kWorkerCaller)) {
+      send_newer_topology(*peer);
+    } else if (peer->has_greeted && peer->is_open()) {
+      write_pong(*peer);
+      peer->stream->flush();
+    }
+  }
 }
 
 // A cache has no term, and reports itself as the leader. The address lets a proxy detect a cache that is

@@ -1,7 +1,10 @@
 """Users: their rules hold at every door and every server, and no edit or restart undoes a change."""
 
+import contextlib
 import json
 import random
+import re
+from pathlib import Path
 
 from harness import certs as certificates
 from harness import http, workspace
@@ -208,3 +211,25 @@ def files_as_people_save_them(place):
         node.wait_log(r"users\.acl.*line 2.*\+gett")
         assert says(ask(node, "ACL LOAD"), "line 2")
         assert ask(node, "ACL LIST") == before and "hunter2" not in node.log()
+
+
+@case()
+def a_proxy_does_not_get_many_users_on_each_of_its_links():
+    links = 16
+    users = "".join(f"user u{number} on >secret ~app{number}:* +@read\n" for number in range(1000))
+    with Cluster(1, "--acl-file", file_with(users), "--conns", links, "--threads", 2) as cluster:
+        server = cluster["a"]
+        eventually(lambda: len(ask(server, "ACL USERS")) > 1000, "the file is applied")
+        users_bytes = sum(map(len, ask(server, "ACL LIST")))
+
+        def sent_bytes():
+            return int(re.search(r"wchar: (\d+)", Path(f"/proc/{server.process.pid}/io").read_text())[1])
+
+        with contextlib.ExitStack() as stack:
+            clients = [stack.enter_context(logged_in(cluster.proxy, "u1")) for _ in range(links)]
+            assert [client.command("GET", "app1:k") for client in clients] == [None] * links
+            before = sent_bytes()
+            define(cluster.proxy, "u1 -get")
+            for client in clients:
+                eventually(lambda client=client: says(client.command("GET", "app1:k"), "NOPERM"), "each worker has the change")
+            assert users_bytes < sent_bytes() - before < links / 2 * users_bytes
