@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "dataserver/store/store.h"
 #include "tests/sim/everything/knobs.h"
 #include "tests/sim/load/bank.h"
 #include "tests/sim/load/logbook.h"
@@ -52,6 +53,8 @@ constexpr auto kRecoveryBound = seconds(4);
 constexpr auto kMoveBound = seconds(40);
 // There a step takes a few keys and a slow commit, and its shard pauses for clients eight times as long.
 constexpr std::uint32_t kLongMoveKeysPerSecond = 20;
+// The authority records a hand-over every 150 ms. A slot above limits::move_bytes_max also ends the hand-over before it.
+constexpr auto kTimePerMoveBytesMax = milliseconds(2 * 150);
 constexpr auto kCalmStretch = milliseconds(500);
 
 std::vector<std::string> watched_keys(const KeySpace& space) {
@@ -319,11 +322,22 @@ class Run {
     world_.run_on(loop, [this] { bank_->stop(); });
   }
 
+  // Zero, unless the seed has shrunk limits::move_bytes_max below what a shard holds.
+  seconds time_of_small_moves() {
+    std::uint64_t bytes = 0;
+    for (const SimServer& server : cluster_.servers()) {
+      const Store* store = server.program ? server.program->replica().store : nullptr;
+      if (store != nullptr) bytes = std::max<std::uint64_t>(bytes, store->used_bytes());
+    }
+    return std::chrono::floor<seconds>(kTimePerMoveBytesMax * (bytes / limits::move_bytes_max));
+  }
+
   void settle() {
     world_.fabric().set_weather({});
     world_.fabric().reset_half_dead();
     team_ ? editor_.adopt(team_->finish()) : insist();
-    wait_for_agreement("the processes do not agree after the last fault");
+    wait_for_agreement("the processes do not agree after the last fault",
+                       kSettleBound + time_of_small_moves());
     wait_for_replicas();
     wait_for_spread_leaders();
     look_at_bank();
