@@ -330,8 +330,9 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   out.varint(answer.took_ms);
   write_group_answer(out, answer);
   out.varint(answer.watched_expiries.size());
-  // kNoDeadline (-1) is written as 0.
-  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);
+  // kNoDeadline (-1) is written as 0. No clock reaches either of the two latest times, so they need not differ.
+  for (const UnixMs time : answer.watched_expiries)
+    write_time(out, std::min<UnixMs>(time, INT64_MAX - 1) + 1);
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {

@@ -18,6 +18,7 @@ redis.call('HSET', KEYS[3], 'job', job, 'picked', redis.call('SPOP', KEYS[4]))
 redis.call('PEXPIRE', KEYS[3], 100000)
 redis.call('PUBLISH', 'jobs', job)
 return {job, redis.call('LLEN', KEYS[1])}"""
+LATEST = 2**63 - 1
 SESSION = (
     "SET greeting hello EX 100", "RENAME greeting other", "TTL other", "RENAME greeting other", "COPY other third", "RENAMENX other third",
     "MSETNX m1 1 m2 2", "MSETNX m2 3 m3 4", "LCS other third", "BITOP XOR bits other m1", "GET bits",
@@ -28,6 +29,8 @@ SESSION = (
     "PFADD p1 a b", "PFMERGE p2 p1 none", "PFCOUNT p1 p2", "XADD x1 1-1 f v", "XADD x2 2-1 f v", "XREAD STREAMS x1 x2 0 0",
     "WATCH m1 m2 none", "MULTI", "INCR m1", "INCR other", "MGET m1 none m2", "PING", "DEL m2 none third", "RENAME s3 s4", "SCARD s4", "EXEC",
     "WATCH m1 none", "SET none 1", "MULTI", "INCR m1", "INCR m2", "EXEC", "MULTI", "GET m1", "LLEN todo", "EXISTS m1 m1 m2", "EXEC",
+    f"SET far 1 PXAT {LATEST}", f"SET near 1 PXAT {LATEST - 1}", "WATCH far near", "MULTI", "INCR far", "INCR m1", "INCR m2", "EXEC",
+    "RENAME far m2", "COPY m2 far", "PEXPIRETIME far", "PEXPIRETIME m2",
     ("EVAL", QUEUE, 4, "todo", "doing", "state", "s4"), "HGETALL state", "TTL state",
     ("EVAL", "redis.call('SET', KEYS[1], 1) return redis.call('INCR', KEYS[2])", 2, "before", "todo"), "GET before",
     ("EVAL_RO", "return redis.call('MGET', KEYS[1], KEYS[2])", 2, "m1", "other"),
