@@ -36,6 +36,7 @@ class Interpreter final : private StepBudget {
   Interpreter& operator=(const Interpreter&) = delete;
 
   void set_memory_max(std::size_t bytes) { heap_.set_bytes_max(bytes); }  // see Heap
+  RandomNumbers& random_numbers() { return random_; }
 
   // Why a script cannot be run, as an error for clients; empty: it can. It is kept in compiled form until
   // forget().

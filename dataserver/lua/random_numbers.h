@@ -11,6 +11,9 @@ namespace ringhold::lua {
 // The generator of POSIX's lrand48().
 class RandomNumbers {
  public:
+  // Only the lowest 48 bits of `state` count.
+  explicit RandomNumbers(std::uint64_t state = 0) : state_(state) {}
+
   void seed(std::int32_t seed) {
     state_ = static_cast<std::uint64_t>(static_cast<std::uint32_t>(seed)) << 16U | kLow;
   }
@@ -23,7 +26,7 @@ class RandomNumbers {
  private:
   static constexpr std::uint64_t kMask = (std::uint64_t{1} << 48U) - 1;
   static constexpr std::uint64_t kLow = 0x330E;
-  std::uint64_t state_ = 0x1234ABCD330E;
+  std::uint64_t state_;
 };
 
 // Replaces both functions in the global table `math`. `numbers` and `budget` outlive the state.

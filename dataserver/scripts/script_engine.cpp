@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/checksum.h"
 #include "common/base/sha1.h"
+#include "common/base/sha256.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
@@ -71,8 +73,12 @@ ScriptEngine& ScriptEngine::busy_engine() {
 }
 
 lua::Interpreter& ScriptEngine::interpreter() {
-  if (lua_ == nullptr)
-    lua_ = std::make_unique<lua::Interpreter>([this] { on_slice_end(); }, options_.is_slice_over);
+  if (lua_ != nullptr) return *lua_;
+  lua_ = std::make_unique<lua::Interpreter>([this] { on_slice_end(); }, options_.is_slice_over);
+  // A script can work out the state of its generator. That must reveal neither the seed nor another tenant's state.
+  const std::string hash =
+      sha256_hex(fmt::format("{} {} {}", options_.random_seed, tenant_, ++interpreters_made_));
+  lua_->random_numbers() = lua::RandomNumbers(checksum(hash));
   return *lua_;
 }
 

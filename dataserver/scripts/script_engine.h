@@ -42,6 +42,8 @@ class ScriptEngine final : public ScriptRunner {
     std::function<bool()> is_slice_over;
     std::size_t memory_bytes_max = 0;       // see ScriptMemory
     TenantTimeLimit* time_limit = nullptr;  // null: there is none
+    // It differs between servers and between their starts, so that scripts do not draw the same random numbers.
+    std::uint64_t random_seed = 0;
   };
   explicit ScriptEngine(Options options);
   ~ScriptEngine() override;
@@ -68,6 +70,9 @@ class ScriptEngine final : public ScriptRunner {
   Result<std::vector<LibraryFunction>> functions_of(std::string_view code) override;
   const FunctionIndex& index_of(const FunctionLibraries& libraries) override;
   std::optional<RunningFunction> running_function() const override;
+
+  // Acts like math.randomseed.
+  void seed_random_numbers(std::int32_t seed) { interpreter().random_numbers().seed(seed); }
 
   // Whether a script or function of that name is known, and has the flag `no-writes`. At any time.
   bool is_read_only_script(std::string_view name);
@@ -122,6 +127,7 @@ class ScriptEngine final : public ScriptRunner {
   HeldScripts held_;
   ScriptCache<Known>& known_ = held_.known;
   std::unique_ptr<lua::Interpreter>& lua_ = held_.lua;
+  std::uint64_t interpreters_made_ = 0;
   std::map<std::string, acl::UserPtr, std::less<>> callers_;  // by their texts
   std::size_t caller_bytes_ = 0;
   const ScriptCalls* running_ = nullptr;

@@ -15,7 +15,8 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
                 .now = [this] { return clock_.fresh(); },
                 .is_slice_over = [this] { return work_.is_slice_over(); },
                 .memory_bytes_max = options.script_memory,
-                .time_limit = &work_.time_limit()}) {
+                .time_limit = &work_.time_limit(),
+                .random_seed = store_.options().seed}) {
   state_.set_microseconds(&microseconds_);
   work_.time_limit().set_limit(options.tenant_script_time);
   work_.on_idle = [this] {

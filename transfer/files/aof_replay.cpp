@@ -167,6 +167,8 @@ Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) 
   if (is_script(row) && has_script_with_select_ && call.store.database().number != call.database)
     return refused("it may use SELECT, in a database that was swapped or is above 15");
   script_slices_ = 0;
+  // These releases gave each script the same random numbers, so that it could be replayed.
+  scripts_.seed_random_numbers(0);
   const std::string_view error = run_handler_of(call, row);
   if (script_slices_ > kScriptSlicesMax) return refused("it takes too long");
   if (error.empty()) return {};

@@ -153,6 +153,22 @@ def a_pipeline_takes_effect_in_its_order(flags_and_length):
         race(cluster.proxy, write, read, read)
 
 
+@case(variants=PLACES)
+def neither_other_shards_nor_a_restart_repeat_random_numbers(place):
+    with place() as cluster:
+
+        def draw():
+            with cluster.proxy.connect(timeout=30) as client:
+                return [client.command("EVAL", "return tostring(math.random())", 1, key) for key in KEYS]
+
+        numbers = draw()
+        for server in cluster.servers.values():
+            server.stop()
+            server.start()
+        numbers += eventually(lambda: all(isinstance(number, bytes) for number in draw()) and draw(), "the shards serve again", 30)
+        assert len(set(map(float, numbers))) == len(numbers), numbers
+
+
 @case()
 def reads_and_deletions_of_missing_keys_need_no_commit():
     with ReplicatedCluster(1, 3) as cluster, cluster.proxy.connect() as client:

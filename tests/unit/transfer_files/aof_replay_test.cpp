@@ -69,6 +69,9 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: functions and scripts") {
   CHECK(
       replay("SCRIPT LOAD \"redis.call('incr','n')\"; EVALSHA 352583b816c3a97e59f105bf0d829a87276759d3 0") ==
       "0:n=1");
+  // In Redis before 7.0, the first random number of each script is 0.1708.
+  const std::string draw = "EVAL \"redis.call('set', KEYS[1], math.random(10000))\" 1 ";
+  CHECK(replay(draw + "a; " + draw + "b") == "0:a=1709 0:b=1709");
   CHECK_MENTIONS(replay("EVAL \"redis.call('select', 1) redis.call('set', 'a', 1)\" 0"),
                  "a script cannot be replayed");
   CHECK_MENTIONS(replay("SWAPDB 0 1; EVAL \"redis.call('select', 1) redis.call('set', 'a', 1)\" 0"),
