@@ -80,6 +80,10 @@ Traffic::Traffic(SimWorld& world, SimCluster& cluster, const FileEditor& editor,
                                   [&](const auto& server) {
                                     return server.address == address && is_listed(editor.wanted(), server);
                                   });
+             },
+             [this] {
+               const TopologyPtr topology = topology_now();
+               return topology != nullptr && !topology->has_one_owner();
              }} {
   for (const SimProxy& proxy : cluster.proxies()) stage_.proxies.push_back(proxy.address);
   world.fabric().set_weather_of(process_, kWeatherOfClients);
@@ -162,9 +166,14 @@ void Traffic::watch() {
   world_.after(tick_time_of(plan_) / 4, [this] { watch(); });
 }
 
+TopologyPtr Traffic::topology_now() const {
+  const SimProxy& proxy = cluster_.proxies().front();
+  return proxy.program ? proxy.program->topologies().front() : nullptr;
+}
+
 Address Traffic::leader_of(const std::string& key, Database database) const {
   const SimProxy& proxy = cluster_.proxies().front();
-  const TopologyPtr topology = proxy.program ? proxy.program->topologies().front() : nullptr;
+  const TopologyPtr topology = topology_now();
   const Slot slot = slot_of(key, database);
   if (topology == nullptr || !topology->has_owner(slot)) return proxy.address;
   for (const SimServer& server : cluster_.servers()) {

@@ -43,6 +43,8 @@ class Traffic {
   void add_administrators();
   void watch();
   void check_receipts();
+  // That of the first proxy, or null.
+  TopologyPtr topology_now() const;
   Address leader_of(const std::string& key, Database database) const;
 
   SimWorld& world_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/slot.h"
 
 namespace ringhold::sim {
 
@@ -30,6 +31,19 @@ std::string describe_neighbours(const DrawnPipeline& pipeline, std::size_t index
   return text;
 }
 
+// Exempt by cluster/upstream/README.md: "an `MGET` or a similar read of several slots"
+// Exempt by cluster/upstream/README.md: "holds up the later commands on its keys for three commits"
+std::size_t barriers_across_slots(const DrawnPipeline& pipeline) {
+  std::size_t barriers = 0;
+  for (const DrawnCommand& command : pipeline.commands) {
+    const auto is_elsewhere = [&command](const KeyAccess& access) {
+      return slot_of(access.key) != slot_of(command.accesses.front().key);
+    };
+    if (std::ranges::any_of(command.accesses, is_elsewhere)) barriers += command.is_split ? 3 : 1;
+  }
+  return barriers;
+}
+
 }  // namespace
 
 Pipeliner::Pipeliner(Stage& stage, const std::string& name, const PipelinerOptions& options)
@@ -47,6 +61,8 @@ void Pipeliner::act() {
   std::vector<Command> commands;
   commands.reserve(pipeline_.commands.size());
   for (const DrawnCommand& command : pipeline_.commands) commands.push_back(command.words);
+  if (!options_.database.is_whole() && stage().is_spread())
+    pipeline_.barriers += barriers_across_slots(pipeline_);
   const std::size_t barriers = options_.is_paced ? pipeline_.barriers : commands.size() - 1;
   const Cost cost{barriers + barriers_of_session(commands.size()), pipeline_.bytes};
   is_new_ = false;

@@ -25,6 +25,8 @@ struct Stage {
   std::function<Address(const std::string& key, Database database)> leader_of;
   // Whether servers.json has this data server.
   std::function<bool(const Address&)> is_listed;
+  // Whether database 0 is on several shards now.
+  std::function<bool()> is_spread;
   bool is_over = false;  // clients begin nothing more
 };
 
