@@ -210,8 +210,10 @@ void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
   router_.route(request);
 }
 
+// The deadline of a retry keeps running if the shard may have executed it, because its stamp is only valid
+// until then.
 void ClientPipeline::hold_again(UpstreamRequest& request) {
-  if (request.delivery.retries == 0) request.delivery.is_paused = true;
+  if (request.delivery.retries == 0 || !request.delivery.may_have_run) request.delivery.is_paused = true;
   move(request, RequestPlace::kHeld);
 }
 
