@@ -104,7 +104,7 @@ void PipelineDraw::add_many_keys() {
   }
   pipeline_.commands.push_back(std::move(read));
   if (!rng_.one_in(3)) return add_write(any_key());
-  DrawnCommand write{.words = {"MSET"}, .reply = DrawnCommand::Reply::kSaysNothing, .is_split = true};
+  DrawnCommand write{.words = {"MSET"}, .reply = DrawnCommand::Reply::kSaysNothing};
   for (int i = 0; i < 2; ++i) {
     const KeyAccess& access =
         write.accesses.emplace_back(KeyAccess{AccessKind::kSet, any_key(), next_value()});

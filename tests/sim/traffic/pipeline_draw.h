@@ -41,7 +41,6 @@ struct DrawnCommand {
   std::vector<std::string> words;
   std::vector<KeyAccess> accesses = {};
   Reply reply = Reply::kWhole;
-  bool is_split = false;     // an error may follow a part of its writes
   std::uint64_t notice = 0;  // the number that it writes for the Audience, or publishes
 };
 

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 #include <utility>
 
 #include "common/base/limits.h"
@@ -31,15 +33,29 @@ std::string describe_neighbours(const DrawnPipeline& pipeline, std::size_t index
   return text;
 }
 
+bool is_write(const KeyAccess& access) {
+  return access.kind != KeyAccess::Kind::kGet && access.kind != KeyAccess::Kind::kLength;
+}
+
 // Exempt by cluster/upstream/README.md: "an `MGET` or a similar read of several slots"
-// Exempt by cluster/upstream/README.md: "holds up the later commands on its keys for three commits"
+// Exempt by cluster/upstream/README.md: "is a transaction, and takes three commits"
 std::size_t barriers_across_slots(const DrawnPipeline& pipeline) {
+  std::set<Slot> written;
+  for (const DrawnCommand& command : pipeline.commands) {
+    for (const KeyAccess& access : command.accesses | std::views::filter(is_write))
+      written.insert(slot_of(access.key));
+  }
+  const auto is_in_written_slot = [&](const KeyAccess& access) {
+    return written.contains(slot_of(access.key));
+  };
   std::size_t barriers = 0;
   for (const DrawnCommand& command : pipeline.commands) {
     const auto is_elsewhere = [&command](const KeyAccess& access) {
       return slot_of(access.key) != slot_of(command.accesses.front().key);
     };
-    if (std::ranges::any_of(command.accesses, is_elsewhere)) barriers += command.is_split ? 3 : 1;
+    if (std::ranges::any_of(command.accesses, is_elsewhere) &&
+        std::ranges::any_of(command.accesses, is_in_written_slot))
+      barriers += is_write(command.accesses.front()) ? 3 : 1;
   }
   return barriers;
 }
@@ -105,7 +121,7 @@ void Pipeliner::on_reply(std::size_t index, const ReplyValue& reply) {
 
 std::string Pipeliner::check(const DrawnCommand& command, const ReplyValue& reply) {
   if (reply.is_error()) {
-    if (reply.text.starts_with("CLUSTERDOWN") && !command.is_split) return {};
+    if (reply.text.starts_with("CLUSTERDOWN")) return {};
     for (const KeyAccess& access : command.accesses) keys_.in_doubt(access);
     return {};
   }
