@@ -32,10 +32,6 @@ void log_difference(const Topology& current, const Topology& next) {
   }
 }
 
-// The pause between two topologies that record slot hand-overs, once there have been a few within a second.
-// This limits them to ten per second.
-constexpr std::chrono::milliseconds kSettlingPause{150};
-
 constexpr const char* kNewLeader = "the authority has changed its leader";
 
 }  // namespace

@@ -28,6 +28,10 @@ namespace ringhold {
 
 class Authority {
  public:
+  // The pause between two topologies that record slot hand-overs, once there have been a few within a second.
+  // This limits them to ten per second.
+  static constexpr std::chrono::milliseconds kSettlingPause{150};
+
   struct Hooks {
     // Writes a new cluster's first topology to the log. See Joiner::bootstrap_cluster(). Called only on a
     // durable shard.

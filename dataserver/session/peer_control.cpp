@@ -264,14 +264,13 @@ void PeerControl::send_newer_topology(PeerConnection& peer) {
 void PeerControl::announce_topology(const TopologyPtr& before) {
   const bool has_made = authority_.has_made_topology(before);
   const bool has_few_users = topology_.current()->users.size() <= kFewUsersBytesMax;
-  for (const auto& [id, peer] : peers_) {
-    if (has_made && (has_few_users || peer->client.name != kWorkerCaller)) {
-      send_newer_topology(*peer);
-    } else if (peer->has_greeted && peer->is_open()) {
-      write_pong(*peer);
-      peer->stream->flush();
+  send_to_all([&](PeerConnection& peer) {
+    if (has_made && (has_few_users || peer.client.name != kWorkerCaller)) {
+      send_newer_topology(peer);
+    } else {
+      write_pong(peer);
     }
-  }
+  });
 }
 
 // A cache has no term, and reports itself as the leader. The address lets a proxy detect a cache that is

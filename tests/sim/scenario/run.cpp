@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "dataserver/membership/authority.h"
 #include "dataserver/store/store.h"
 #include "tests/sim/everything/knobs.h"
 #include "tests/sim/load/bank.h"
@@ -53,8 +54,8 @@ constexpr auto kRecoveryBound = seconds(4);
 constexpr auto kMoveBound = seconds(40);
 // There a step takes a few keys and a slow commit, and its shard pauses for clients eight times as long.
 constexpr std::uint32_t kLongMoveKeysPerSecond = 20;
-// The authority records a hand-over every 150 ms. A slot above limits::move_bytes_max also ends the hand-over before it.
-constexpr auto kTimePerMoveBytesMax = milliseconds(2 * 150);
+// A slot above limits::move_bytes_max takes a hand-over of its own, and also ends the one before it.
+constexpr auto kTimePerMoveBytesMax = 2 * Authority::kSettlingPause;
 constexpr auto kCalmStretch = milliseconds(500);
 
 std::vector<std::string> watched_keys(const KeySpace& space) {
