@@ -82,6 +82,20 @@ def crowd_shards(cluster):
         assert sorted(client.reply() for client in clients) == list(range(1, CROWD + 1))
 
 
+def lock_keys(cluster):
+    """Writes with locks on their keys, and with the lock on all keys."""
+    (a, list_a, weight_a), (b, list_b, weight_b) = (keys_of(cluster.owners(), name, 3, "locked") for name in ("a1", "b1"))
+    send(cluster.proxy, ("MSET", a, 1, b, 2, weight_a, 4, weight_b, 3), ("DEL", a, b), ("RPUSH", list_b, 0, weight_a, weight_b))
+    send(cluster.proxy, ("LMPOP", 2, list_a, list_b, "LEFT"), ("SORT", list_b, "BY", "*", "GET", "*", "STORE", list_a))
+    send(cluster.proxy, ("EVAL", "redis.call('SET', KEYS[1], 'declared') return redis.call('SET', ARGV[1], 'undeclared')", 1, a, b))
+
+
+def write_large_value(cluster):
+    """The log has this command in many entries."""
+    (key,) = keys_of(cluster.owners(), "a1", 1, "large value")
+    send(cluster.proxy, ("SET", key, "0123456789" * 2_000_000))
+
+
 def write_history(cluster):
     """Each command, tenants, an import, and a hand-over to shard b."""
     use_tenants(cluster.proxy)
@@ -96,3 +110,5 @@ def write_history(cluster):
     send(cluster.proxy, *(("INCR", f"after the resize {number}") for number in range(8)))
     combine_shards(cluster.proxy)
     crowd_shards(cluster)
+    lock_keys(cluster)
+    write_large_value(cluster)
