@@ -209,6 +209,7 @@ std::chrono::microseconds Authority::hand_over_delay() const {
 
 void Authority::settle_hand_overs() {
   std::vector<HandOver> all;
+  all.reserve(queued_hand_overs_.size());
   for (const auto& item : queued_hand_overs_) all.push_back(item.first);
   const auto reply = [asked = std::exchange(queued_hand_overs_, {})](EditStatus status,
                                                                      const std::string& message) {
