@@ -18,8 +18,9 @@ def program(name, package, place="bin"):
         return found
     folder = workspace.ROOT / "build" / "aside" / package
     path = folder / "usr" / place / name
-    if not path.exists():
-        unpack(package, folder)
+    with workspace.locked(folder):
+        if not path.exists():
+            unpack(package, folder)
     return str(path)
 
 
@@ -32,7 +33,6 @@ def unpack(package, folder):
             raise Skip(f"needs the Debian package {package}: {error}") from None
         if done.returncode != 0:
             raise Skip(f"cannot get the Debian package {package}: {(done.stderr.strip().splitlines() or ['no reason given'])[-1]}")
-    folder.parent.mkdir(parents=True, exist_ok=True)
     if not folder.exists():
         shutil.move(aside / "unpacked", folder)
 
@@ -41,13 +41,14 @@ def from_conda(name, *packages):
     """The folder with the programs of these packages of conda-forge, in build/aside/NAME, where they are kept."""
     only_for_slow_cases("conda-forge")
     folder = workspace.ROOT / "build" / "aside" / name
-    if not (folder / "complete").exists():
-        if not shutil.which("micromamba"):
-            raise Skip(f"needs micromamba, to install {' '.join(packages)} from conda-forge")
-        command = ["micromamba", "create", "-y", "-q", "-p", folder, "--override-channels", "-c", "conda-forge", *packages]
-        shutil.rmtree(folder, ignore_errors=True)
-        done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=600)
-        if done.returncode != 0:
-            raise Skip(f"cannot install {' '.join(packages)} from conda-forge: {(done.stderr.strip().splitlines() or ['no reason given'])[-1]}")
-        (folder / "complete").touch()
+    with workspace.locked(folder):
+        if not (folder / "complete").exists():
+            if not shutil.which("micromamba"):
+                raise Skip(f"needs micromamba, to install {' '.join(packages)} from conda-forge")
+            command = ["micromamba", "create", "-y", "-q", "-p", folder, "--override-channels", "-c", "conda-forge", *packages]
+            shutil.rmtree(folder, ignore_errors=True)
+            done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=600)
+            if done.returncode != 0:
+                raise Skip(f"cannot install {' '.join(packages)} from conda-forge: {(done.stderr.strip().splitlines() or ['no reason given'])[-1]}")
+            (folder / "complete").touch()
     return folder / "bin"

@@ -1,6 +1,5 @@
 """Sets of certificates: the good one, and those that must be refused."""
 
-import fcntl
 import functools
 import os
 import shutil
@@ -8,7 +7,7 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from harness.workspace import ROOT, new_folder
+from harness.workspace import ROOT, locked, new_folder
 
 
 class CertSet:
@@ -76,9 +75,8 @@ def good():
     shared = os.environ.get("RINGHOLD_TEST_SHARED")
     if not shared:
         return make_certs(new_folder("certs"))
-    with open(Path(shared) / "lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        folder = Path(shared) / "certs"
+    folder = Path(shared) / "certs"
+    with locked(folder):
         if not folder.exists():
             make_certs(folder.with_name("new")).folder.rename(folder)
     return CertSet(shutil.copytree(folder, new_folder("certs"), dirs_exist_ok=True))

@@ -15,14 +15,19 @@ def modules(folder):
     target = workspace.ROOT / "build" / folder.name
     stamp = target / "installed.json"
     lock = (folder / "package-lock.json").read_text()
-    if stamp.exists() and stamp.read_text() == lock:
-        return target / "node_modules"
-    target.mkdir(parents=True, exist_ok=True)
+    with workspace.locked(target):
+        if not stamp.exists() or stamp.read_text() != lock:
+            install(folder, target)
+            stamp.write_text(lock)
+    return target / "node_modules"
+
+
+def install(folder, target):
+    target.mkdir(exist_ok=True)
     for name in ("package.json", "package-lock.json"):
         shutil.copy(folder / name, target)
     result = run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], timeout=150, cwd=target)
     if result.returncode != 0:
-        reason = (result.stderr or result.stdout).strip().splitlines()
-        raise Skip(f"the npm registry did not give the clients: {reason[-1] if reason else 'no output'}")
-    stamp.write_text(lock)
-    return target / "node_modules"
+        # npm's last line only names its log file.
+        reason = [line for line in (result.stderr or result.stdout).splitlines() if line.startswith("npm error")]
+        raise Skip(f"cannot install the clients with npm: {'; '.join(reason[:4]) or 'no reason given'}")

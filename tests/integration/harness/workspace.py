@@ -1,6 +1,7 @@
 """Where the tests stand: the checkout, its programs, a temporary folder, free ports."""
 
 import contextlib
+import fcntl
 import os
 import random
 import shutil
@@ -41,6 +42,15 @@ def folder():
 
 def new_folder(name):
     return Path(tempfile.mkdtemp(prefix=name + "-", dir=folder()))
+
+
+@contextlib.contextmanager
+def locked(shared):
+    """Files of cases run side by side. Each holds this lock while it checks or fills a folder that they share."""
+    shared.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{shared}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def remove():

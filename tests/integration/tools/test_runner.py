@@ -160,6 +160,30 @@ def an_alone_case_runs_after_all_others():
     assert checkout.run("integration")[-1] == "2 passed, 0 failed"
 
 
+@case(variants={"npm": "npm.modules(Path('clients'))", "conda": "aside.from_conda('a', 'a')", "debian": "aside.program('absent', 'a')"})
+def files_that_run_side_by_side_install_once(install):
+    cases = f"""
+        from harness import aside, npm
+
+        @case(slow=True)
+        def installs():
+            os.environ["PATH"] = f"{{Path('tools').resolve()}}:{{os.environ['PATH']}}"
+            Path(__name__).touch()
+            eventually(lambda: len(list(Path().glob("*test_*"))) == 2, "both files run")
+            {install}
+    """
+    checkout = Checkout(one=cases, other=cases)
+    calls = checkout.root / "calls"
+    for name in ("package.json", "package-lock.json"):
+        checkout.write(f"clients/{name}", "{}")
+    installers = {"npm": "", "micromamba": 'mkdir -p "$5"', "apt-get": "mkdir -p unpacked/usr/bin; touch unpacked/usr/bin/absent"}
+    for name, action in installers.items():
+        checkout.write(f"tools/{name}", f"#!/bin/sh\necho called >>'{calls}'\nsleep 0.5\n{action}\n").chmod(0o755)
+    checkout.write("tools/dpkg", "#!/bin/sh\n").chmod(0o755)
+    assert checkout.run("integration")[-1] == "2 passed, 0 failed"
+    assert calls.read_text() == "called\n"
+
+
 @case()
 def two_files_cannot_share_a_name():
     checkout = Checkout(some="")
