@@ -3,13 +3,13 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
+#include <ctime>
 #include <numeric>
+#include <random>
 
 #include "common/base/limits.h"
 #include "tests/unit/ring/random_shards.h"
-#include "tests/unit/slowdown.h"
 
 namespace ringhold {
 namespace {
@@ -147,17 +147,28 @@ TEST_CASE("the same scale of weights is the same ring") {
   CHECK(place_slots(ones) == place_slots(hundreds));
 }
 
+// The unit for limits of time. A slow machine, a sanitizer or an emulator stretches it as they do the ring.
+std::clock_t time_to_sort_a_million() {
+  std::vector<std::uint64_t> numbers(1'000'000);
+  std::ranges::generate(numbers, std::mt19937_64(numbers.size()));
+  const std::clock_t started = std::clock();
+  std::sort(numbers.begin(), numbers.end());
+  const std::clock_t took = std::clock() - started;
+  REQUIRE(std::ranges::is_sorted(numbers));
+  return took;
+}
+
 TEST_CASE("the largest ring stays within its time") {
   // One light shard makes all others have the most points: 16 million of them.
   Shards shards{{"light", 1}};
   while (shards.size() < limits::kShardsMax) shards.push_back({"s" + std::to_string(shards.size()), 1000});
-  const auto started = std::chrono::steady_clock::now();
+  const std::clock_t started = std::clock();
   const SlotTable table = place_slots(shards);
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - started;
-  MESSAGE("1,024 shards of 16,000 points: ", took.count(), " s");
+  const std::clock_t took = std::clock() - started;
+  const std::clock_t sorts = took / time_to_sort_a_million();
+  MESSAGE("1,024 shards of 16,000 points take as long as ", sorts, " sorts of a million numbers");
   CHECK(counts(table, shards.size()) == slot_quotas(shards));
-  // The bound is for sanitizers on a busy machine; a release build takes well under 1 s.
-  CHECK(took < std::chrono::seconds(20) * testing::slowdown());
+  CHECK(sorts < 64);
 }
 
 }  // namespace
