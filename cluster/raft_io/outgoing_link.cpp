@@ -96,6 +96,7 @@ bool OutgoingLink::send(const raft::Message& message) {
                  options_.to.value.hex());
     return false;
   }
+  if (std::holds_alternative<raft::AppendReply>(message.body)) last_append_reply_ = message;
   if (state_ != State::kUp ||
       unsent() > (small ? limits::kRaftSmallUnsentBytesMax : limits::kRaftUnsentBytesMax)) {
     dropped_ = true;
@@ -215,6 +216,7 @@ void OutgoingLink::handle_welcome(std::string_view body) {
   reported_refusal_.clear();
   renew_busy_signal();
   ping();  // the answer says what its clock shows
+  if (last_append_reply_) send(*last_append_reply_);
   report_dropped();
 }
 

@@ -120,6 +120,9 @@ class OutgoingLink final : private StreamHandler {
   std::unique_ptr<Stream> stream_;
   std::deque<raft::Message> waiting_;  // until the stream has room
   std::size_t waiting_bytes_ = 0;      // as frames
+  // Each new connection begins with it. A leader does not notice that an answer was lost with this
+  // connection, and would wait for it until Timing::resend has passed.
+  std::optional<raft::Message> last_append_reply_;
   std::vector<Address> addresses_;
   std::string ip_;
   bool is_ip_first_ = false;

@@ -250,3 +250,23 @@ TEST_CASE("driver: half of a snapshot goes when this replica has one of its own 
     CHECK(process.files().names().size() == (position < 9 ? 3 : 1));
   }
 }
+
+TEST_CASE(
+    "driver: whichever connections are reset, an entry is committed long before it would be sent again") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    // The only follower's acknowledgement is needed.
+    DriverShard shard(2, seed, [](DriverOptions& options) { options.timing.resend = limits::kResendAfter; });
+    shard.start();
+    for (int round = 0; round < 10; ++round) {
+      CAPTURE(seed);
+      CAPTURE(round);
+      shard.sim.run_for(seconds(1));
+      DriverReplica& leader = shard.elect();
+      const auto ended = shard.propose(leader, "x");
+      shard.sim.run_for(std::chrono::microseconds(200 * round));
+      shard.sim.fabric().cut(leader.process, shard.other_than(leader).process, 40);
+      REQUIRE(shard.until([&] { return ended->times > 0; }, seconds(1)));
+      CHECK(ended->end == ProposalEnd::kApplied);
+    }
+  }
+}
