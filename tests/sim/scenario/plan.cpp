@@ -299,6 +299,8 @@ Plan make_single_plan(std::uint64_t seed) {
   plan.proxies = rng.one_in(2) ? 1 : std::max(plan.replicas, 1U);
   // The failure of one server is no longer hidden from all clients, since some of them are connected to it.
   if (plan.faults.one_at_a_time) plan.faults = {.pause = 2, .crash = 6, .interval_ms = 500};
+  // Where slots move, no key may be lost in a crash.
+  if (plan.moves_slots && plan.replicas == 0) plan.faults.crash = 0;
   return plan;
 }
 
