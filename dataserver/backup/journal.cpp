@@ -207,19 +207,28 @@ void Journal::fail(const Error& why) {
   }
 }
 
-// A failure is harmless, because a leftover segment does not name the current backup, and so is not replayed.
 void Journal::remove_segment_file(const std::string& path) {
-  ++pending_removals_;
+  pending_removals_.push_back(path);
+  if (pending_removals_.size() == 1) begin_next_removal();
+}
+
+// A leftover segment does not name the current backup, and so is not replayed. But an operator may put the
+// previous backup back. The segments are removed one by one, so that a crash cannot leave a record without the
+// later record that revokes it.
+void Journal::begin_next_removal() {
   const DiskDone on_synced = guard_.wrap([this](const Result<void>& /*outcome*/) {
-    if (--pending_removals_ == 0 && on_removed_) std::exchange(on_removed_, nullptr)();
+    pending_removals_.pop_front();
+    if (!pending_removals_.empty()) return begin_next_removal();
+    if (on_removed_) std::exchange(on_removed_, nullptr)();
   });
-  world_.disk.remove_file(path, guard_.wrap([this, on_synced](const Result<void>& /*outcome*/) {
+  const DiskDone on_unlinked = guard_.wrap([this, on_synced](const Result<void>& /*outcome*/) {
     world_.disk.sync_directory(directory_, on_synced);
-  }));
+  });
+  world_.disk.remove_file(pending_removals_.front(), on_unlinked);
 }
 
 void Journal::when_removed(std::function<void()> done) {
-  if (pending_removals_ == 0) return done();
+  if (pending_removals_.empty()) return done();
   on_removed_ = std::move(done);
 }
 

@@ -97,6 +97,7 @@ class Journal {
   // Reports the error to all waiting callbacks, and drops further records until the next backup begins.
   void fail(const Error& why);
   void remove_segment_file(const std::string& path);
+  void begin_next_removal();
   // Returns a disk callback that calls `next` on success, and fail() on an error.
   DiskDone on_success(std::function<void()> next);
 
@@ -117,7 +118,7 @@ class Journal {
   std::unique_ptr<WritableFile> marked_file_;
   // True if a restart would find a backup or a segment.
   bool has_files_ = false;
-  std::size_t pending_removals_ = 0;  // The number of removals in progress.
+  std::deque<std::string> pending_removals_;  // The paths to remove. The first is being removed.
   // The callback of when_removed(), which waits for the removals in progress.
   std::function<void()> on_removed_;
   // The reason why records were dropped since the last complete backup, or empty.
