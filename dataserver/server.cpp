@@ -465,7 +465,7 @@ class DataServer::Impl final : private AcceptHandler,
   KeyTracking tracking_{world_.scheduler, shard_, channels_,
                         [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }};
   CommandMonitor monitor_{world_, shard_, channels_, dispatcher_};
-  Publisher publisher_{world_, forwarder_, options_.deadline};
+  Publisher publisher_{world_, shard_, forwarder_, options_.deadline};
   Coordinator coordinator_{world_, shard_, forwarder_.router()};
   const std::unique_ptr<Joiner> joiner_ =
       durable_ != nullptr ? std::make_unique<Joiner>(world_, options_, *durable_) : nullptr;

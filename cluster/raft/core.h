@@ -131,6 +131,8 @@ class Core {
   // clock after the request arrived (the process may have been stopped in between), and the state machine has
   // applied everything that step() returned.
   bool lease_holds(MonoTime fresh_now) const;
+  // Whether the last lease of this replica has run out, so that another may have been elected against its will.
+  bool may_be_deposed(MonoTime fresh_now) const { return fresh_now >= last_lease_until_; }
 
   // --- what it knows ---
   RoleName role() const;
@@ -361,7 +363,8 @@ class Core {
   bool removed_ = false;
   Freshness freshness_;
   MonoTime started_at_;
-  MonoTime no_lease_until_;  // after its machine was paused: see Timing::no_lease_after_pause
+  MonoTime last_lease_until_;  // stays when it hands over or steps down
+  MonoTime no_lease_until_;    // after its machine was paused: see Timing::no_lease_after_pause
 
   // Durability: see Persist.
   std::uint64_t last_number_ = 0;

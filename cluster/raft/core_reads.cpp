@@ -109,6 +109,7 @@ void Core::update_lease() {
   std::sort(promised.begin(), promised.end(), std::greater<>());
   const MonoTime from = promised[membership().quorum() - 1];
   leader.lease_until = from == MonoTime::max() ? from : from + options_.timing.lease();
+  last_lease_until_ = leader.lease_until;
   leader.confirmed_at = std::max(leader.confirmed_at, std::min(from, now_));
   if (commit_ >= leader.no_op) freshness_.note(commit_, leader.confirmed_at);
 }

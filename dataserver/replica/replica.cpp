@@ -98,21 +98,10 @@ void Replica::take_back(const BatchCommand& command) {
   queue_.take(CommandEnd::kMoved, command.arguments, command.stamp_as_sent());
 }
 
-// In the middle of a step of the driver. A leader that was paused or cut off may learn of a commit long after its
-// successor has answered the clients, which have published more since. Its messages must then be dropped, or
-// they would arrive out of order.
+// In the middle of a step of the driver.
 void Replica::take_messages(const std::vector<SentMessage>& messages) {
-  const auto send_soon = [this](const std::vector<SentMessage>& committed) {
-    if (messages_.empty()) world_.scheduler.defer(guard_.wrap([this] { send_messages(); }));
-    messages_.insert(messages_.end(), committed.begin(), committed.end());
-  };
-  const bool may_be_replaced = !core()->lease_holds(world_.clock.now()) &&
-                               std::chrono::milliseconds(owner_.next_log_time() - state_.log_time()) >=
-                                   options_.driver.timing.election_min;
-  if (!may_be_replaced) return send_soon(messages);
-  driver_.read([send_soon, messages](bool still_leads) {
-    if (still_leads) send_soon(messages);
-  });
+  if (messages_.empty()) world_.scheduler.defer(guard_.wrap([this] { send_messages(); }));
+  messages_.insert(messages_.end(), messages.begin(), messages.end());
 }
 
 // No reply is reported before the messages of its command.

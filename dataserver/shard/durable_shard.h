@@ -38,6 +38,9 @@ class DurableShard final : public LocalShard {
     return replica_ != nullptr && replica_->leads() && !placement_.is_misplaced();
   }
   bool leads_in(std::uint64_t term) const override { return leads() && term == core()->term().value; }
+  bool may_be_deposed(MonoTime fresh_now) const override {
+    return core() == nullptr || core()->may_be_deposed(fresh_now);
+  }
   bool follows() const override {
     return placement_.is_misplaced() || (core() != nullptr && !replica_->leads());
   }

@@ -111,6 +111,9 @@ class LocalShard {
   virtual bool leads() const = 0;
   // Like leads(), but also requires that the current term is `term`. See leadership().
   virtual bool leads_in(std::uint64_t term) const { return term == 0 && leads(); }
+  // Returns true if this server has been out of touch with a majority for so long that another replica may
+  // have taken over without a hand-over.
+  virtual bool may_be_deposed(MonoTime /*fresh_now*/) const { return false; }
   // Returns true if this server is one of several replicas, and is not the leader.
   virtual bool follows() const = 0;
   // Returns the shard's leader, as it is reported to other processes. The term is 0 for a cache.

@@ -116,6 +116,15 @@ inline bool is_complete_within(ClusterWorld& w, std::chrono::microseconds bound)
   return w.sim.run_until([&] { return w.cluster.incomplete_shard(w.listed).empty(); }, bound);
 }
 
+inline SimServer& leader_of(ClusterWorld& w, std::string_view shard) {
+  for (SimServer& server : w.cluster.servers()) {
+    const auto view = server.program ? server.program->replica() : DataServer::ReplicaView{};
+    if (server.shard == shard && view.core != nullptr && view.core->is_leader()) return server;
+  }
+  FAIL("nobody leads");
+  return w.server(0);
+}
+
 // A key of the shard that has this name.
 inline std::string key_of(const ClusterWorld& w, const std::string& shard) {
   for (int i = 0; i < 1000; ++i) {

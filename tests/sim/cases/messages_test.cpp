@@ -1,7 +1,10 @@
 // The order of messages while slots move, and how subscribers are counted.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <limits>
 #include <optional>
+#include <ranges>
 
 #include "tests/sim/cases/moving_fixture.h"
 #include "tests/unit/shrunk_limit.h"
@@ -110,6 +113,113 @@ TEST_CASE("messages: a pattern misses an old owner's message rather than hear it
   REQUIRE(w.ask(speaker, {"PUBLISH", channel, "2"}) == ":1\r\n");
   w.sim.run_for(milliseconds(100));
   check_heard_in_order(listener, 2);
+}
+
+// A client publishes numbered messages by a script that writes to shard s0, and perhaps to another shard.
+struct ScriptedNews : MovingWorld {
+  ScriptedNews(const std::string& channel_shard, const std::string& second_key_shard)
+      : MovingWorld(3), channel(key_of(*this, channel_shard)), second_key(key_of(*this, second_key_shard)) {
+    cluster.after_turn = [this](const SimServer& server) { leader_turns += &server == leader ? 1 : 0; };
+    ask(listener, {"SUBSCRIBE", channel});
+    publish();
+  }
+
+  // Runs until the script is answered, or the leader of s0 has had `turns_max` turns. Returns how many it has had.
+  int publish(int turns_max = std::numeric_limits<int>::max()) {
+    const std::string script =
+        "redis.call('INCR', KEYS[1]) redis.call('INCR', KEYS[2]) redis.call('PUBLISH', ARGV[1], ARGV[2])";
+    leader = &leader_of(*this, "s0");
+    leader_turns = 0;
+    send(speaker, {"EVAL", script, "2", key_of(*this, "s0"), second_key, channel, std::to_string(++sent)});
+    REQUIRE(sim.run_until([&] { return is_answered() || leader_turns >= turns_max; }, seconds(5)));
+    return leader_turns;
+  }
+  bool is_answered() const { return speaker.replies.size() == sent; }
+  void await_reply() {
+    REQUIRE(sim.run_until([this] { return is_answered(); }, seconds(5)));
+  }
+  std::vector<std::size_t> heard() const {
+    std::vector<std::size_t> numbers;
+    for (const std::string& message : listener.replies | std::views::drop(1))
+      numbers.push_back(std::stoul(message.substr(message.rfind('\n', message.size() - 2) + 1)));
+    return numbers;
+  }
+
+  std::string channel;
+  std::string second_key;
+  RespClient& listener = connect(second_proxy());
+  RespClient& speaker = connect();
+  std::size_t sent = 0;
+  const SimServer* leader = nullptr;
+  int leader_turns = 0;
+};
+
+void check_order_around_pauses(const std::string& channel_shard, const std::string& second_key_shard) {
+  ScriptedNews w(channel_shard, second_key_shard);
+  const int turns = w.publish();
+  for (int pause_after = 1; pause_after <= turns; ++pause_after) {
+    CAPTURE(pause_after);
+    w.publish(pause_after);
+    SimProcess& leader = *w.leader->process;
+    leader.pause();
+    w.await_reply();
+    w.publish();
+    w.sim.run_for(milliseconds(300));
+    leader.resume();
+    w.sim.run_for(milliseconds(300));
+    w.publish();
+    w.sim.run_for(milliseconds(10));
+    REQUIRE(std::ranges::is_sorted(w.heard()));
+    REQUIRE(w.heard().back() == w.sent);
+  }
+}
+
+TEST_CASE("messages: wherever a leader is paused, its scripts' messages do not follow the next leader's") {
+  SUBCASE("the channel is on its shard") {
+    check_order_around_pauses("s0", "s0");
+  }
+  SUBCASE("the channel is on another shard") {
+    check_order_around_pauses("s1", "s0");
+  }
+  SUBCASE("the script also writes to that shard") {
+    check_order_around_pauses("s1", "s1");
+  }
+}
+
+TEST_CASE("messages: a deposed leader drops a script's message that has waited for a link") {
+  for (const std::string channel_shard : {"s0", "s1"}) {
+    CAPTURE(channel_shard);
+    ScriptedNews w(channel_shard, "s0");
+    SimProcess& leader = *w.leader->process;
+    const SimProcess& receiver = *leader_of(w, channel_shard).process;
+    w.sim.fabric().cut(leader, receiver, 100);
+    w.sim.fabric().stall(leader, receiver);
+    w.sim.run_for(milliseconds(10));
+    w.publish();
+    leader.pause();
+    w.publish();
+    w.sim.run_for(milliseconds(300));
+    w.sim.fabric().unstall_all();
+    leader.resume();
+    w.sim.run_for(seconds(1));
+    CHECK(w.heard() == std::vector<std::size_t>{1, 3});
+  }
+}
+
+TEST_CASE("messages: a leader that hands over loses none of its scripts' messages") {
+  ScriptedNews w("s1", "s0");
+  RespClient& admin = w.connect(Role::kAdmin);
+  const int turns = w.publish();
+  for (int hand_over_after = 0; hand_over_after <= turns; ++hand_over_after) {
+    w.publish(hand_over_after);
+    const SimServer& next = w.server(w.leader == &w.server(0) ? 1 : 0);
+    REQUIRE(w.ask(admin, {"MEMBER", "TRANSFER", "s0", next.address.text()}) == "+OK\r\n");
+    w.await_reply();
+    w.publish();
+    w.sim.run_for(milliseconds(500));
+    REQUIRE(&leader_of(w, "s0") == &next);
+  }
+  CHECK(std::ranges::equal(w.heard(), std::views::iota(1UZ, w.sent + 1)));
 }
 
 TEST_CASE("messages: a client that has unsubscribed is not counted") {

@@ -30,15 +30,6 @@ std::string missing_keys(ClusterWorld& w, int count) {
   return missing;
 }
 
-SimServer& leader_of(ClusterWorld& w, std::string_view shard) {
-  for (SimServer& server : w.cluster.servers()) {
-    const auto view = server.program ? server.program->replica() : DataServer::ReplicaView{};
-    if (server.shard == shard && view.core != nullptr && view.core->is_leader()) return server;
-  }
-  FAIL("nobody leads");
-  return w.server(0);
-}
-
 // One command after the other, as fast as they are answered.
 std::vector<std::vector<std::string>> writes() {
   std::vector<std::vector<std::string>> commands;
