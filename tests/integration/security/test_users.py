@@ -4,6 +4,7 @@ import contextlib
 import json
 import random
 import re
+import statistics
 from pathlib import Path
 
 from harness import certs as certificates
@@ -228,8 +229,12 @@ def a_proxy_does_not_get_many_users_on_each_of_its_links():
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(logged_in(cluster.proxy, "u1")) for _ in range(links)]
             assert [client.command("GET", "app1:k") for client in clients] == [None] * links
-            before = sent_bytes()
-            define(cluster.proxy, "u1 -get")
-            for client in clients:
-                eventually(lambda client=client: says(client.command("GET", "app1:k"), "NOPERM"), "each worker has the change")
-            assert users_bytes < sent_bytes() - before < links / 2 * users_bytes
+            costs = []
+            for denies in (True, False, True, False, True):
+                before = sent_bytes()
+                define(cluster.proxy, "u1 -get" if denies else "u1 +get")
+                for client in clients:
+                    eventually(lambda client=client, denies=denies: says(client.command("GET", "app1:k"), "NOPERM") == denies, "each worker has the change")
+                costs.append(sent_bytes() - before)
+            # A worker whose pings leave just before it has the change gets it on all its links, as if it had missed it.
+            assert users_bytes < statistics.median(costs) < links / 2 * users_bytes, costs
