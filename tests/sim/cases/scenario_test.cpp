@@ -158,6 +158,32 @@ TEST_CASE("a held request may fail only after its deadline, and behind two timeo
   CHECK_FALSE(is_excused(1, milliseconds(100)));
 }
 
+TEST_CASE("a request may be late by the time for which all keys were locked, and by no more") {
+  Log l;
+  l.log.observe_server("a", topology(1, 0));
+  l.log.observe_lock_on_all_keys("a", true);
+  l.world.run_for(milliseconds(1000));
+  const MonoTime sent = l.world.now();
+  // Both servers hold the first lock, which lasts for 300 ms of the request. A crash ends the second after 100 ms.
+  l.log.observe_lock_on_all_keys("b", true);
+  l.world.run_for(milliseconds(200));
+  l.log.observe_lock_on_all_keys("a", false);
+  l.world.run_for(milliseconds(100));
+  l.log.observe_lock_on_all_keys("b", false);
+  l.world.run_for(milliseconds(100));
+  l.log.observe_lock_on_all_keys("b", true);
+  l.world.run_for(milliseconds(100));
+  l.log.crashed("b");
+  const AvailabilityRules rules{{"a"}, milliseconds(100), milliseconds(500)};
+  const auto is_excused = [&](milliseconds took, const std::string& error = {}) {
+    const RunLog run{.requests = {{.sent = sent, .returned = sent + took, .error = error}}};
+    return check_availability(run, FaultLog(), l.log, rules).empty();
+  };
+  CHECK(is_excused(milliseconds(900)));
+  CHECK_FALSE(is_excused(milliseconds(901)));
+  CHECK_FALSE(is_excused(milliseconds(300), "CLUSTERDOWN x"));
+}
+
 TEST_CASE("a seed is replayed exactly") {
   for (const std::uint64_t seed : {3U, 7U}) {
     const RunResult first = run_cluster_seed({.seed = seed});

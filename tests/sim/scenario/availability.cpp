@@ -36,10 +36,13 @@ class Checker {
 
  private:
   // Each hand-over makes a topology of 32 KB, which goes ahead of the replies on a link.
+  // Exempt by docs/databases.md: "so every other command on that database waits for them"
+  // The time during which a shard holds the lock on all keys does not count.
   bool is_slow(const RequestRecord& request) const {
     const auto took = request.returned - request.sent;
     return took > rules_.slow &&
-           took > rules_.slow + kTopologyDelay * ownership_.topologies_made(request.sent, request.returned);
+           took - ownership_.time_with_all_keys_locked(request.sent, request.returned) >
+               rules_.slow + kTopologyDelay * ownership_.topologies_made(request.sent, request.returned);
   }
 
   // Replies come in order: a slow one may have waited for another one of its connection.

@@ -9,6 +9,7 @@
 #include "common/base/work_count.h"
 #include "common/process/run_id.h"
 #include "dataserver/replica/replicated_store.h"
+#include "dataserver/replica/slot_locks.h"
 #include "tests/sim/raft/state_hash.h"
 #include "tests/sim/world/memory_caps.h"
 
@@ -17,6 +18,16 @@ namespace ringhold::sim {
 namespace {
 // How long SIGTERM may take: what is in flight has a deadline, and a peer that does not read is cut off.
 constexpr auto kStopBound = std::chrono::seconds(12);
+
+// No client of a cluster of caches names keys in this many slots.
+constexpr std::size_t kNamedSlotsMax = 100;
+
+bool holds_lock_on_all_keys(const DataServer& program) {
+  return std::ranges::any_of(program.replica().locks->locks(), [](const auto& one) {
+    const LockClaim& claim = one.second->claim;
+    return claim.keys.empty() && claim.slots.size() > kNamedSlotsMax;
+  });
+}
 
 // Compaction takes no simulated time, so a run is the same without it unless somebody kept a pointer.
 void compact_sometimes(SimLoop& loop, DataServer& program, SimRng& rng) {
@@ -142,6 +153,8 @@ void SimCluster::start(SimServer& server) {
     if (proxy != nullptr) observe(*proxy);
     compact_sometimes(loop, *server.program, rng);
     ownership_.observe_server(server.name, server.program->topology());
+    if (plan_.replicas == 0)
+      ownership_.observe_lock_on_all_keys(server.name, holds_lock_on_all_keys(*server.program));
     compare_state(server);
     check_first_keys(server);
     if (check_turn) check_turn(server);

@@ -23,6 +23,7 @@ void OwnershipLog::crashed(const std::string& server) {
   servers_[server].alive = false;
   servers_[server].topology = nullptr;
   end_ignorance(server);
+  observe_lock_on_all_keys(server, /*is_held=*/false);
   note_beliefs(server, nullptr);
   update(server, "crash of " + server);
 }
@@ -37,6 +38,23 @@ void OwnershipLog::observe_server(const std::string& server, const TopologyPtr& 
   note_beliefs(server, topology);
   update(server,
          fmt::format("{} adopting topology {}", server, topology ? topology->version.text() : "none"));
+}
+
+void OwnershipLog::observe_lock_on_all_keys(const std::string& server, bool is_held) {
+  std::set<std::string>& holders = servers_with_all_keys_locked_;
+  if (is_held) {
+    if (holders.empty()) all_keys_locked_.push_back({world_.now()});
+    holders.insert(server);
+  } else if (holders.erase(server) > 0 && holders.empty()) {
+    all_keys_locked_.back().end = world_.now();
+  }
+}
+
+MonoTime::duration OwnershipLog::time_with_all_keys_locked(MonoTime from, MonoTime to) const {
+  MonoTime::duration sum{0};
+  for (const Period& period : all_keys_locked_)
+    sum += std::clamp(period.end, from, to) - std::clamp(period.begin, from, to);
+  return sum;
 }
 
 void OwnershipLog::observe_proxy(const std::string& loop, std::uint32_t life, const TopologyPtr& topology) {
@@ -95,7 +113,7 @@ bool OwnershipLog::was_ignorant(const std::string& server, MonoTime from, MonoTi
   const auto found = ignorance_.find(server);
   return found != ignorance_.end() &&
          std::any_of(found->second.begin(), found->second.end(),
-                     [&](const Ignorance& i) { return i.begin <= to && i.end >= from; });
+                     [&](const Period& i) { return i.begin <= to && i.end >= from; });
 }
 
 void OwnershipLog::check_version(const std::string& who, const TopologyPtr& before,

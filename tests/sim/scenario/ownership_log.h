@@ -27,6 +27,8 @@ class OwnershipLog {
   void crashed(const std::string& server);
   // Asked for after every turn: cheap if nothing has changed.
   void observe_server(const std::string& server, const TopologyPtr& topology);
+  // Notes whether the server holds its share of a lock on all keys.
+  void observe_lock_on_all_keys(const std::string& server, bool is_held);
   // One loop of a proxy; `life` tells its lives apart.
   void observe_proxy(const std::string& loop, std::uint32_t life, const TopologyPtr& topology);
 
@@ -41,6 +43,8 @@ class OwnershipLog {
   std::set<std::string> owners(const std::string& key, MonoTime from, MonoTime to) const;
   // Returns how many topologies were first seen at a data server between the two times.
   std::int64_t topologies_made(MonoTime from, MonoTime to) const;
+  // Returns for how long some server held a lock on all keys between the two times.
+  MonoTime::duration time_with_all_keys_locked(MonoTime from, MonoTime to) const;
 
  private:
   struct Server {
@@ -60,7 +64,7 @@ class OwnershipLog {
     MonoTime time;
     std::set<std::string> servers;
   };
-  struct Ignorance {
+  struct Period {
     MonoTime begin;
     MonoTime end = MonoTime::max();
   };
@@ -75,8 +79,10 @@ class OwnershipLog {
   std::map<std::string, Server> servers_;
   std::map<std::string, std::pair<std::uint32_t, TopologyPtr>> proxies_;  // by loop
   std::map<Slot, std::map<std::string, std::vector<Belief>>> beliefs_;    // by process
-  std::map<std::string, std::vector<Ignorance>> ignorance_;               // by server
+  std::map<std::string, std::vector<Period>> ignorance_;                  // by server
   std::map<Slot, std::vector<Change>> changes_;                           // of the slots of the checked keys
+  std::set<std::string> servers_with_all_keys_locked_;
+  std::vector<Period> all_keys_locked_;  // When that set was not empty.
 };
 
 }  // namespace ringhold::sim
