@@ -218,6 +218,7 @@ bool SimCluster::start(SimProxy& proxy) {
   }
   SimLoop& control = proxy.process->add_loop("control");
   std::vector<World> workers;
+  workers.reserve(plan_.workers);
   for (std::uint32_t w = 0; w < plan_.workers; ++w) {
     workers.push_back(proxy.process->add_loop(fmt::format("worker{}", w)).world());
   }
