@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -103,6 +104,25 @@ TEST_CASE("post: in order, in a later turn, from any loop; anything else from a 
   CHECK(pair.sim.violations().empty());
   pair.on_client([&] { pair.server_loop.defer([] {}); });
   CHECK(pair.sim.violations().size() == 1);
+}
+
+TEST_CASE("the backlog of a paused process may run at one instant, but an endless chain of events may not") {
+  constexpr int kBacklog = 30000;
+  SimWorld sim(1);
+  SimProcess& process = sim.add_process({.name = "p", .host = "10.0.2.1"});
+  SimLoop& loop = process.add_loop("main");
+  int runs = 0;
+  process.pause();
+  for (int i = 0; i < kBacklog; ++i) sim.enter(loop, EventKind::kPost, 0, {}, [&] { ++runs; });
+  sim.after(seconds(1), [&] { process.resume(); });
+  sim.run_for(seconds(2));
+  CHECK(runs == kBacklog);
+  CHECK(sim.violations().empty());
+  std::function<void()> again = [&] { sim.after({}, again); };
+  again();
+  sim.run_for(seconds(1));
+  REQUIRE(sim.violations().size() == 1);
+  CHECK(sim.violations().front().contains("time stands still"));
 }
 
 TEST_CASE("files: edits are seen by those who watch, and read back; a missing file is an error") {

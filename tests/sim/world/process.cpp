@@ -75,6 +75,7 @@ void SimProcess::resume() {
   paused_ = false;
   thaw();
   world_.trace().record(world_.now(), number_, EventKind::kResume, held_.size(), options_.name);
+  world_.expect_backlog(held_.size());
   for (auto& task : std::exchange(held_, {})) release(std::move(task));
   if (std::exchange(stopped_in_turn_, false)) {
     release([this] {

@@ -9,7 +9,7 @@ namespace ringhold::sim {
 
 namespace {
 // More events than this at one instant: something feeds on itself.
-constexpr std::uint64_t kEventsPerInstantMax = 20000;
+constexpr std::int64_t kEventsPerInstantMax = 20000;
 // A run is a few hundred thousand events; this many is a loop that never rests.
 constexpr std::uint64_t kEventsMax = 50000000;
 }  // namespace

@@ -58,6 +58,8 @@ class SimWorld {
   // An event reaches a loop: a turn, unless its process is paused (then later) or gone (then never).
   void enter(SimLoop& loop, EventKind kind, std::uint64_t detail, std::string_view bytes,
              std::function<void()> callback);
+  // Announces events that have waited for a paused process and all happen now, so that they are not taken for a loop.
+  void expect_backlog(std::size_t events) { events_at_now_ -= static_cast<std::int64_t>(events); }
   SimLoop& add_loop(SimProcess& process, const std::string& name);
   SimLoop* enter_loop(SimLoop* loop);  // returns the one that was running
   const SimLoop* current_loop() const { return current_loop_; }
@@ -76,7 +78,7 @@ class SimWorld {
   std::vector<std::unique_ptr<SimLoop>> loops_;
   SimLoop* current_loop_ = nullptr;
   bool starting_or_ending_ = false;
-  std::uint64_t events_at_now_ = 0;
+  std::int64_t events_at_now_ = 0;
   std::vector<std::string> violations_;
 };
 
